@@ -117,7 +117,7 @@ public final class LoginUpkeep {
     var own =
         seen.values().stream()
             .filter(it -> it.file().includesLogins())
-            .max(Comparator.comparingInt(it -> it.isolation().required().size()));
+            .max(Comparator.comparingInt(it -> it.isolation().strictness()));
     var known = cluster.get();
     if (own.isEmpty()
         || known.isEmpty()

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 /**
  * The settings that keep a client from executing another client's prepared statement. Drivers give
  * their statements the same names in every session, and transaction pooling shares the sessions.
+ * PgBouncer never tracks the unnamed statement, which lib/pq prepares and executes in two steps.
  *
  * @param required what PgBouncer needs in addition to the operator's file and its own defaults
  */
@@ -27,6 +28,10 @@ public record StatementIsolation(SortedMap<String, String> required) {
   private static final String RESETS_ALWAYS = "server_reset_query_always";
   private static final String RESET_QUERY = "server_reset_query";
   private static final String DEALLOCATE = "DEALLOCATE ALL";
+
+  /** Any simple query drops the unnamed statement, and this one does nothing else. */
+  private static final String EMPTY_QUERY = ";";
+
   private static final String DISCARD = "DISCARD ALL";
 
   /**
@@ -49,22 +54,30 @@ public record StatementIsolation(SortedMap<String, String> required) {
       Optional<String> byDefault,
       OperatorFile own,
       Collection<String> databaseOptions) {
-    // 1.21 does not notice the DEALLOCATE ALL that psycopg sends, and then fails other clients.
-    var isUnsafe = version.startsWith("1.21.") && own.get(TRACKED).isEmpty();
-    if (byDefault.isPresent() && !isUnsafe && !own.get(TRACKED).equals("0")) {
-      var needsKey = own.get(TRACKED).isEmpty() && byDefault.get().equals("0");
-      return needsKey ? new StatementIsolation(new TreeMap<>(Map.of(TRACKED, TRACKED_MAX))) : NONE;
-    }
-    if (resets(own.settings())) {
-      return NONE;
-    }
-    // In session mode the same query must clear all that the previous client has left.
+    // In session mode the reset query must clear all that the previous client has left.
     var hasSessions =
         own.hasSessionPools()
             || Stream.of("", "session").anyMatch(own.get("pool_mode")::equalsIgnoreCase)
             || databaseOptions.stream().anyMatch(OperatorFile::setsSessionMode);
-    return new StatementIsolation(
-        new TreeMap<>(Map.of(RESETS_ALWAYS, "1", RESET_QUERY, hasSessions ? DISCARD : DEALLOCATE)));
+    // 1.21 does not notice the DEALLOCATE ALL that psycopg sends, and then fails other clients.
+    var isUnsafe = version.startsWith("1.21.") && own.get(TRACKED).isEmpty();
+    var required = new TreeMap<String, String>();
+    if (byDefault.isPresent() && !isUnsafe && !own.get(TRACKED).equals("0")) {
+      if (own.get(TRACKED).isEmpty() && byDefault.get().equals("0")) {
+        required.put(TRACKED, TRACKED_MAX);
+      }
+      if (own.get(RESETS_ALWAYS).isEmpty() && !hasSessions) {
+        required.putAll(Map.of(RESETS_ALWAYS, "1", RESET_QUERY, EMPTY_QUERY));
+      }
+    } else if (!resets(own.settings())) {
+      required.putAll(Map.of(RESETS_ALWAYS, "1", RESET_QUERY, hasSessions ? DISCARD : DEALLOCATE));
+    }
+    return new StatementIsolation(required);
+  }
+
+  /** Higher for an older PgBouncer, whose settings are safe for a newer one too. */
+  int strictness() {
+    return resets(required) ? Integer.MAX_VALUE : required.size();
   }
 
   /** As lines of {@code pgbouncer.ini}, for a message. */
@@ -91,7 +104,7 @@ public record StatementIsolation(SortedMap<String, String> required) {
   public boolean isIn(Map<String, String> values) {
     // After an upgrade, one reload replaces the reset by the tracking.
     return values.entrySet().containsAll(required.entrySet())
-        || (required.containsKey(TRACKED) && resets(values));
+        || (!resets(required) && resets(values));
   }
 
   /** Lasts until the next reload. */

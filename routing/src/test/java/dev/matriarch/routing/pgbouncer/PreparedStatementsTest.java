@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.connection.Sql;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -17,6 +18,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.PGStream;
+import org.postgresql.core.QueryExecutorBase;
 
 /** Clients with pgjdbc's defaults share the server connections of a real PgBouncer. */
 @Tag("clients")
@@ -71,6 +75,44 @@ class PreparedStatementsTest {
         debits.insert();
         debits.assertRows();
       }
+    }
+  }
+
+  /** Go's lib/pq sends these messages for a query with parameters outside a transaction. */
+  @ParameterizedTest
+  @MethodSource("versions")
+  void noClientExecutesTheUnnamedStatementOfAnother(String version) throws Exception {
+    try (var pooled = start(version, it -> it);
+        var credits = connect(pooled);
+        var debits = connect(pooled)) {
+      assertThat(exchange(credits, "P\0INSERT INTO credits VALUES ('credits')\0\0\0"))
+          .isEqualTo("1");
+      assertThat(exchange(debits, "P\0INSERT INTO debits VALUES ('debits')\0\0\0")).isEqualTo("1");
+
+      assertThat(exchange(credits, "B" + "\0".repeat(8), "E" + "\0".repeat(5))).isEqualTo("E");
+      assertThat(pooled.host.query("SELECT count(*) FROM debits")).isEqualTo("0");
+    }
+  }
+
+  /** Sends messages, each a type and a body, and Sync. Returns the types of the answers. */
+  private static String exchange(Connection connection, String... messages) throws Exception {
+    var field = QueryExecutorBase.class.getDeclaredField("pgStream");
+    field.setAccessible(true);
+    var stream = (PGStream) field.get(connection.unwrap(BaseConnection.class).getQueryExecutor());
+    for (var message : Stream.concat(Stream.of(messages), Stream.of("S")).toList()) {
+      stream.sendChar(message.charAt(0));
+      stream.sendInteger4(message.length() + 3);
+      stream.send(message.substring(1).getBytes(StandardCharsets.US_ASCII));
+    }
+    stream.flush();
+    var answers = new StringBuilder();
+    while (true) {
+      var type = (char) stream.receiveChar();
+      stream.skip(stream.receiveInteger4() - 4);
+      if (type == 'Z') {
+        return answers.toString();
+      }
+      answers.append(type == 'S' ? "" : type);
     }
   }
 

@@ -22,11 +22,13 @@ class StatementIsolationTest {
           1.18.0 |     | pool_mode = session           | server_reset_query=DISCARD ALL    | false
           1.18.0 |     | server_reset_query_always = 1 | {}                                | false
           1.21.0 | 0   |                               | server_reset_query=DEALLOCATE ALL | false
-          1.21.0 | 0   | max_prepared_statements = 50  | {}                                | true
-          1.22.1 | 0   |                               | {max_prepared_statements=200}     | true
-          1.22.1 | 0   | max_prepared_statements = 50  | {}                                | true
+          1.21.0 | 0   | max_prepared_statements = 50  | {server_reset_query=;,            | true
+          1.22.1 | 0   |                               | =200, server_reset_query=;,       | true
+          1.22.1 | 0   | max_prepared_statements = 50  | {server_reset_query=;,            | true
           1.22.1 | 0   | server_reset_query_always = 1 | {max_prepared_statements=200}     | false
-          1.24.1 | 200 |                               | {}                                | true
+          1.24.1 | 200 |                               | {server_reset_query=;,            | true
+          1.24.1 | 200 | server_reset_query_always = 0 | {}                                | true
+          1.24.1 | 200 | pool_mode = session           | {}                                | true
           1.24.1 | 200 | max_prepared_statements = 0   | server_reset_query_always=1       | false
           """)
   void statementsAreTrackedOrElseDropped(

@@ -9,6 +9,11 @@ final class Hints {
   private static final String SESSION_STATE =
       "for migrations, advisory locks and LISTEN, use --route direct.";
 
+  private static final String OTHER_DRIVERS =
+      "this string is for psql, pgbench and psycopg2. For another driver, use its own form of"
+          + " --for, or else --route direct: through PgBouncer, PHP's PDO and Perl's DBD::Pg can"
+          + " report a commit that was rolled back.";
+
   private static final String HOST_LIST =
       "while the first host is dead, each new connection waits for the connect timeout, and Ruby"
           + " pg 1.4, psycopg before 3.1.13, asyncpg and pgx 4 do not connect at all.";
@@ -69,16 +74,14 @@ final class Hints {
       return Optional.empty();
     }
     return switch (driver) {
-      case LIBPQ, URL ->
+      case LIBPQ, URL -> Optional.of(OTHER_DRIVERS);
+      case NODE_POSTGRES ->
           Optional.of(
-              to.losesNamedStatements()
-                  ? "with PgBouncer before 1.22, turn off the driver's named prepared statements,"
-                      + " or they fail. For psycopg 3, asyncpg and pgx, use their own forms of"
-                      + " --for, which do that."
-                  : "for psycopg 3 and pgx 4, use --for psycopg or --for pgx4, or their prepared"
-                      + " statements can fail.");
+                  "with PgBouncer before 1.22, queries that have a name fail, as those of"
+                      + " graphile-worker do. Give them --route direct.")
+              .filter(_ -> to.losesNamedStatements());
       case PGX -> Optional.of("this URL is for pgx 5. For version 4, use --for pgx4.");
-      case JDBC, PSYCOPG, SQLALCHEMY, DJANGO, ASYNCPG, NODE_POSTGRES, PGX4 -> Optional.empty();
+      case JDBC, PSYCOPG, SQLALCHEMY, DJANGO, ASYNCPG, PGX4 -> Optional.empty();
     };
   }
 }

@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
  */
 public record ParameterTrial(PgBinaries binaries) {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final String FILE = "postgresql.conf";
 
   /** Overrides the tested parameters, so that messages go to stderr in English without a prefix. */
   static final Map<String, String> PLAIN_MESSAGES =
@@ -62,18 +63,12 @@ public record ParameterTrial(PgBinaries binaries) {
     var user = user();
     try {
       var directory = Files.createTempDirectory("matriarch-parameters");
-      var file = directory.resolve("postgresql.conf");
       try {
         // PostgreSQL checks values only when all names are known, so repeat without the rejected
         // ones.
         var more = true;
         while (more) {
           more = false;
-          Files.writeString(file, ParameterText.of(rest));
-          if (user.isPresent()) {
-            share(directory, "rwxr-x---", user.get());
-            share(file, "rw-r-----", user.get());
-          }
           var complaints = complaints(user, directory, rest);
           if (complaints.isEmpty()) {
             return Optional.empty();
@@ -84,7 +79,7 @@ public record ParameterTrial(PgBinaries binaries) {
           }
         }
       } finally {
-        Files.deleteIfExists(file);
+        Files.deleteIfExists(directory.resolve(FILE));
         Files.deleteIfExists(directory);
       }
     } catch (IOException e) {
@@ -123,17 +118,54 @@ public record ParameterTrial(PgBinaries binaries) {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
   }
 
+  /** Empty if the check fails to run, or fails for a reason that no single parameter explains. */
   private Optional<List<Refusal>> complaints(
-      Optional<String> user, Path directory, SortedMap<String, String> parameters) {
+      Optional<String> user, Path directory, SortedMap<String, String> parameters)
+      throws IOException {
+    if (!(run(user, directory, parameters)
+        instanceof PgCommand.Result.Exited(var code, _, var output))) {
+      return Optional.empty();
+    }
+    var found = complaints(output, parameters);
+    if (code == 0 || !found.isEmpty()) {
+      return Optional.of(code == 0 ? List.of() : found);
+    }
+    // Syntax errors, and the messages of some check hooks, do not name the parameter.
+    if (!(run(user, directory, new TreeMap<>())
+            instanceof PgCommand.Result.Exited(var ofNone, _, _))
+        || ofNone != 0) {
+      return Optional.empty();
+    }
+    var singly = new ArrayList<Refusal>();
+    for (var it : parameters.entrySet()) {
+      if (run(user, directory, new TreeMap<>(Map.of(it.getKey(), it.getValue())))
+              instanceof PgCommand.Result.Exited(var status, _, var said)
+          && status != 0) {
+        var reason =
+            said.lines()
+                .findFirst()
+                .orElse("")
+                .replaceAll("^\\w+:  | in file \".*\" line \\d+", "");
+        singly.add(new Refusal(it.getKey().toLowerCase(Locale.ROOT), it.getValue(), reason));
+      }
+    }
+    return singly.isEmpty() ? Optional.empty() : Optional.of(singly);
+  }
+
+  private PgCommand.Result run(
+      Optional<String> user, Path directory, SortedMap<String, String> parameters)
+      throws IOException {
+    var file = Files.writeString(directory.resolve(FILE), ParameterText.of(parameters));
+    if (user.isPresent()) {
+      share(directory, "rwxr-x---", user.get());
+      share(file, "rw-r-----", user.get());
+    }
     // postgres runs as root only if -C is its first argument.
     var argv =
         new ArrayList<>(
             List.of(binaries.program("postgres"), "-C", "port", "-D", directory.toString()));
     PLAIN_MESSAGES.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
-    return PgCommand.of(user, argv).run(TIMEOUT)
-            instanceof PgCommand.Result.Exited(var code, _, var output)
-        ? Optional.of(code == 0 ? List.of() : complaints(output, parameters))
-        : Optional.empty();
+    return PgCommand.of(user, argv).run(TIMEOUT);
   }
 
   private static List<Refusal> complaints(String output, SortedMap<String, String> parameters) {

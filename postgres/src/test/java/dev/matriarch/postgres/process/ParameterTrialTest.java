@@ -47,6 +47,21 @@ class ParameterTrialTest {
   }
 
   @Test
+  void refusalsThatNameNoParameterAreAttributedToo() {
+    var parameters =
+        Map.of(
+            "app.settings.secret", "x", "default_with_oids", "on", "work_mem", "bad", "jit", "on");
+
+    var refused = trial().refused(new TreeMap<>(parameters)).orElseThrow();
+
+    assertThat(refused)
+        .extracting(Refusal::name)
+        .containsExactly("app.settings.secret", "default_with_oids", "work_mem");
+    assertThat(refused.getFirst().reason())
+        .isEqualTo("syntax error, near token \"app.settings.secret\"");
+  }
+
+  @Test
   void aMissingBinaryGivesNoVerdict() {
     var none = new PgBinaries(Path.of("/nonexistent"), new PgVersion(15, 0));
 

@@ -99,6 +99,15 @@ class AddressKeeperTest {
     return network.place(1).namespace().orElseThrow();
   }
 
+  @Test
+  void prefersAnInterfaceWithACarrier() {
+    ip(host(), "link add unplugged up type veth peer name other");
+    ip(host(), "address add 10.77.0.140/25 dev unplugged");
+    boot(IPV4);
+    take();
+    assertThat(ip(host(), "-o address show to " + IPV4)).contains("eth0");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {IPV4, IPV6})
   void announcesTheAddressAndRemovesItAtTheDeadlineOnDropAndOnStop(String address) {

@@ -157,10 +157,10 @@ public record Promote(
     }
   }
 
-  /** The title of the startup process names the segment that it is replaying. */
   private Optional<String> awaitIdleReplay(ProcessId postmaster, Duration standstill)
       throws InterruptedException {
-    var replay = new StallDetector<Optional<String>>(standstill);
+    var replay = new StallDetector<String>(standstill);
+    var segment = "";
     // Without a required position, the promotion itself may end a delay or the search for more WAL.
     if (required.isPresent()
         && required.get().conf().set(Tags.DELAY, "0") instanceof PgConf.Result.Written(var changed)
@@ -168,8 +168,9 @@ public record Promote(
       ServerProcesses.startup(postmaster).ifPresent(it -> it.signal(PosixCalls.SIGHUP));
     }
     while (required.isPresent() && !IdleReplay.isReached(postmaster)) {
-      replay.observe(
-          ServerProcesses.startup(postmaster).flatMap(ProcessId::commandLine), System.nanoTime());
+      // A process that opens and closes the same segment makes no progress.
+      segment = IdleReplay.segment(postmaster).orElse(segment);
+      replay.observe(segment, System.nanoTime());
       if (!postmaster.alive() || replay.isStalled(System.nanoTime())) {
         return Optional.of("WAL replay has stopped before the end of the WAL");
       }

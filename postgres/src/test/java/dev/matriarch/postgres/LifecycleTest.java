@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.data.CrashRecovery;
 import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.guardian.PostmasterLaunch;
@@ -113,6 +114,33 @@ class LifecycleTest {
         .isInstanceOfSatisfying(
             Outcome.Failed.class,
             failed -> assertThat(failed.reason()).contains("PostgreSQL is running in"));
+  }
+
+  @Test
+  void crashRecoveryHasTheLimitsOfTheLastStartAndNeedsNoTemplate1() throws SQLException {
+    var limits = new TreeMap<>(Map.of("max_prepared_transactions", "2"));
+    var start = new PgStart(instance.home, TestInstance.BINARIES, instance.user, limits);
+    instance.ready(start.asPrimary(TestInstance.in(Duration.ofHours(1))));
+    try (var connection = instance.connect();
+        var statement = connection.createStatement()) {
+      statement.execute("ALTER SYSTEM SET max_prepared_transactions = 0");
+      statement.execute("ALTER DATABASE template1 RENAME TO other");
+      statement.execute("BEGIN; CREATE TABLE pending (); PREPARE TRANSACTION 'pending'");
+    }
+    assertThat(instance.stop(PgStop.Mode.IMMEDIATE)).isInstanceOf(Outcome.Done.class);
+
+    assertThat(recovery().run()).isInstanceOf(Outcome.Done.class);
+  }
+
+  @Test
+  void aFailedStatementInSingleUserModeIsNoticedWhateverIsLogged() {
+    instance.configure("log_min_messages", "fatal");
+    var server =
+        new SingleUser(TestInstance.BINARIES, instance.user, instance.dataDir, instance.root);
+
+    assertThat(server.run("SELECT 1")).isInstanceOf(Outcome.Done.class);
+    assertThat(server.run("SELECT 1/0").toString()).contains("Failed", "division by zero");
+    assertThat(instance.control().state()).isEqualTo(ControlData.State.SHUT_DOWN);
   }
 
   private CrashRecovery recovery() {

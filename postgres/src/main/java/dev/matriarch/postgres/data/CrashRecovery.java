@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Replays the write-ahead log of an uncleanly stopped primary to its end, in single-user mode, so
@@ -22,6 +24,9 @@ import java.util.List;
  * <p>An interrupt cancels it: the process is killed, which leaves the directory as it was, unclean.
  */
 public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Duration timeout) {
+  private static final Pattern OVERRIDE =
+      Pattern.compile("\"-c\" \"((?:max|shared)_\\w+=[^\"]*)\"");
+
   public Outcome run() {
     try {
       ServerProcesses.killOrphans(dataDir);
@@ -45,10 +50,23 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
     } catch (IOException e) {
       return new Outcome.Failed("could not prepare crash recovery: " + e.getMessage());
     }
-    return switch (command().runToSuccess(timeout)) {
-      case Outcome.Failed failed -> failed;
-      case Outcome.Done _ -> confirmed();
-    };
+    // The session that follows the recovery can fail, as without the database template1.
+    var ran = command().runToSuccess(timeout);
+    var confirmed = confirmed();
+    return ran instanceof Outcome.Failed && confirmed instanceof Outcome.Failed ? ran : confirmed;
+  }
+
+  /** The limits and libraries of the last start, where they overrode the configuration files. */
+  private List<String> lastOverrides() {
+    try {
+      return OVERRIDE
+          .matcher(Files.readString(dataDir.resolve("postmaster.opts")))
+          .results()
+          .map(it -> it.group(1))
+          .toList();
+    } catch (IOException _) {
+      return List.of();
+    }
   }
 
   /**
@@ -58,20 +76,17 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
    */
   private PgCommand command() {
     var argv =
+        new ArrayList<>(
+            List.of(binaries.program("postgres"), "--single", "-D", dataDir.toString()));
+    var settings = new ArrayList<>(lastOverrides());
+    settings.addAll(
         List.of(
-            binaries.program("postgres"),
-            "--single",
-            "-D",
-            dataDir.toString(),
-            "-c",
             "archive_mode=on",
-            "-c",
             "archive_command=false",
-            "-c",
             "wal_keep_size=1000TB",
-            "-c",
-            "synchronous_standby_names=",
-            "template1");
+            "synchronous_standby_names="));
+    settings.forEach(it -> argv.addAll(List.of("-c", it)));
+    argv.add("template1");
     return new PgCommand(user.switchTo(), argv, StaleLockFiles.prepareStart(dataDir));
   }
 

@@ -27,12 +27,14 @@ public record SingleUser(PgBinaries binaries, OsUser user, Path dataDir, Path ag
   private static final List<String> SETTINGS =
       List.of(
           "default_transaction_read_only=off",
+          "exit_on_error=on",
           "standard_conforming_strings=on",
           "statement_timeout=0",
           "log_destination=stderr",
           "logging_collector=off",
           "log_min_duration_statement=-1",
           "log_min_error_statement=panic",
+          "log_min_messages=warning",
           "log_statement=none",
           "synchronous_standby_names=");
 
@@ -52,8 +54,7 @@ public record SingleUser(PgBinaries binaries, OsUser user, Path dataDir, Path ag
       argv.add("postgres");
       var command = new PgCommand(user.switchTo(), argv, user.environment());
       return switch (command.run(TIMEOUT)) {
-        case PgCommand.Result.Exited(var code, var output, var said)
-            when code == 0 && !said.contains("ERROR:") ->
+        case PgCommand.Result.Exited(var code, var output, _) when code == 0 ->
             new Outcome.Done(output);
         case PgCommand.Result.Exited(_, _, var said) -> new Outcome.Failed(said);
         case PgCommand.Result.TimedOut(var after, _) ->

@@ -29,7 +29,6 @@ final class ArchiverWatch {
   private final Problems problems;
   private final RepeatedCheck checks;
   private final RepeatedCheck leftovers;
-  private volatile Optional<String> leftover = Optional.empty();
   private volatile Optional<ArchiverFailure> waiting = Optional.empty();
   private volatile Optional<ArchiverFailure> failure = Optional.empty();
 
@@ -60,21 +59,22 @@ final class ArchiverWatch {
   private void lookAfterStop(NodeState node, Duration now) {
     var isStopped = node.isClusterStopped() && node.instance(now) instanceof Instance.Stopped;
     if (isStopped) {
-      leftovers.run(now, () -> leftover = new ArchiveQueue(host.dataDir()).next());
+      leftovers.find(host.dataDir(), now, new ArchiveQueue(host.dataDir())::next);
     } else {
       leftovers.suspend(now);
-      leftover = Optional.empty();
     }
     problems.report(
         "WAL left by the stop",
-        leftover.map(it ->
-            ConditionCode.UNARCHIVED_WAL
-                .of(
-                    "has not archived its WAL from %s on, so a restore would lack the last commits"
-                        .formatted(it))
-                .advise(
-                    "Keep this member's disks until you have repaired archiving and run: matriarch"
-                        + " start-cluster")));
+        leftovers
+            .finding()
+            .map(it ->
+                ConditionCode.UNARCHIVED_WAL
+                    .of(
+                        "has not archived its WAL from %s on, so a restore would lack the last commits"
+                            .formatted(it))
+                    .advise(
+                        "Keep this member's disks until you have repaired archiving and run:"
+                            + " matriarch start-cluster")));
   }
 
   private void check(long now) throws IOException, SQLException {

@@ -29,6 +29,8 @@ import java.util.function.Supplier;
  * @param generation the data generation in the newest local cluster record
  * @param feed present while the standby needs the backup repository
  * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
+ * @param repositoryWasRead a command has read the backup repository, and may have found what the
+ *     leader's report does not show yet
  * @param restoredCopy the condition for the copy of a restore
  * @param bootstrapActivity how far the recovery of a new cluster from a backup is
  * @param restoreTests what the member publishes about them
@@ -44,6 +46,7 @@ public record HostResources(
     Latest<Optional<Generation>> generation,
     Latest<Optional<RepositoryFeed>> feed,
     AtomicBoolean reloadRequested,
+    AtomicBoolean repositoryWasRead,
     Latest<Optional<Condition>> restoredCopy,
     Latest<Optional<String>> bootstrapActivity,
     AtomicReference<RestoreTestReport> restoreTests) {
@@ -66,6 +69,7 @@ public record HostResources(
         new SlotFiles(settings.dataDir()),
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),
+        new AtomicBoolean(),
         new AtomicBoolean(),
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),

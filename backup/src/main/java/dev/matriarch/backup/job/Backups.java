@@ -68,6 +68,9 @@ public final class Backups {
     } else if (node.servesAsLeader() && !node.awaitsFirstStandby(now)) {
       takeFirst(node, settings.get(), now);
     }
+    if (host.resources().repositoryWasRead().getAndSet(false)) {
+      watches.ifPresent(it -> it.repository().checkSoon());
+    }
     var report =
         new BackupReport(
             watches.flatMap(it -> it.repository().known()),
@@ -200,7 +203,9 @@ public final class Backups {
     stopWatching();
     var repository = new RepositoryWatch(new PgBackRest(host, settings.stanza()), subject);
     repository.advance(primary.flushed());
-    var task = RepeatedCheck.loop("watch the repository", problems, repository::run);
+    var task =
+        RepeatedCheck.loop(
+            "watch the repository", problems, () -> repository.run(RepositoryWatch.SOON));
     watches = Optional.of(new Watches(repository, task));
     return watches.get();
   }

@@ -8,6 +8,7 @@ import dev.matriarch.backup.repository.StoredFormats;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.postgres.file.TimelineFiles;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.FirstBackup;
@@ -19,6 +20,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.status.backup.BackupReport.Damage;
 import dev.matriarch.protocol.status.backup.BackupReport.Repository;
 import dev.matriarch.protocol.timeline.TimelineHistory;
@@ -35,7 +37,12 @@ import java.util.function.Function;
 /** Reads the stanza periodically, and compares it with the WAL of the local primary. */
 final class RepositoryWatch {
   private static final Duration EVERY = Duration.ofMinutes(5);
-  private static final Duration AFTER_ERROR = Duration.ofSeconds(30);
+
+  /** The shortest pause between checks that nothing has requested. */
+  static final Duration SOON = Duration.ofSeconds(30);
+
+  /** A slower check lengthens that pause in proportion, unless it has failed. */
+  private static final Duration QUICK = Duration.ofSeconds(3);
 
   /** What is watched. A change of any part makes earlier results meaningless. */
   record Subject(
@@ -57,6 +64,7 @@ final class RepositoryWatch {
   private volatile Optional<Lineage> lineage = Optional.empty();
   private volatile Lsn flushed = Lsn.ZERO;
   private volatile Optional<Repository> known = Optional.empty();
+  private volatile Optional<String> checkedUpTo = Optional.empty();
   private volatile Optional<BackupRequest> first = Optional.empty();
 
   /** A repository whose backups have vanished is probably not mounted, and must not be filled. */
@@ -102,12 +110,39 @@ final class RepositoryWatch {
   }
 
   /** Ends when the thread is interrupted. */
-  void run() throws InterruptedException {
+  void run(Duration soon) throws InterruptedException {
     while (true) {
-      var pause = check().error().isPresent() ? AFTER_ERROR : EVERY;
-      var _ = due.tryAcquire(pause.toMillis(), TimeUnit.MILLISECONDS);
+      var began = HostClock.now();
+      var hasFailed = check().error().isPresent();
+      var ended = HostClock.now();
+      var earliest = ended.plus(soon.multipliedBy(ended.minus(began).dividedBy(QUICK)));
+      while (!due.tryAcquire(soon.toMillis(), TimeUnit.MILLISECONDS)) {
+        var now = HostClock.now();
+        if (hasFailed
+            || now.minus(ended).compareTo(EVERY) >= 0
+            || (now.compareTo(earliest) >= 0 && hasArchiverAdvanced())) {
+          break;
+        }
+      }
       due.drainPermits();
     }
+  }
+
+  /**
+   * Its success proves nothing: with {@code archive-push-queue-max}, pgBackRest drops WAL and
+   * reports it as archived.
+   */
+  private boolean hasArchiverAdvanced() {
+    try {
+      return !checkedUpTo.equals(Optional.of(backlog().firstSegment()));
+    } catch (IOException | SQLException _) {
+      return true; // the check reports it
+    }
+  }
+
+  private ArchiveBacklog backlog() throws IOException, SQLException {
+    return new ArchiveQueue(pgBackRest.host().dataDir())
+        .backlog(new Position(subject.timeline(), flushed), lineage().segmentBytes());
   }
 
   /** Reads the repository now. If that fails, the last result is kept and gets the error. */
@@ -149,9 +184,8 @@ final class RepositoryWatch {
   private Repository read() throws IOException, SQLException {
     first = Optional.empty();
     var primary = lineage();
-    var backlog =
-        new ArchiveQueue(pgBackRest.host().dataDir())
-            .backlog(new Position(subject.timeline(), flushed), primary.segmentBytes());
+    var backlog = backlog();
+    checkedUpTo = Optional.of(backlog.firstSegment());
     var stanza = pgBackRest.info();
     var last = BackupRules.lastGood(stanza, primary);
     if (last.isEmpty() && !stanza.errors().isEmpty()) {

@@ -39,6 +39,7 @@ public record ClusterArchive(
    */
   public static ClusterArchive read(PostgresHost host, NodeView view) {
     StepFailure.ifAny(RestoreRules.unconfigured(view).stream().toList());
+    host.resources().repositoryWasRead().set(true);
     var pgBackRest = new PgBackRest(host, view.settings().backup().orElseThrow().stanza());
     var stanza = pgBackRest.infoWithFormerData();
     StepFailure.ifAny(BackupRules.unavailable(stanza).stream().toList());

@@ -51,6 +51,7 @@ class BackupInspectionTest extends WithPgBackRest {
         .contains("| good", "Hole: WAL segment " + lost)
         .containsPattern("Restorable: \\S+Z to ");
     assertThat(node.operate("backup", "--list", "-f", "json")).contains("\"hole\":\"" + lost);
+    await("the condition", () -> node.operate("list").contains("hole in the WAL archive: " + lost));
     assertThatThrownBy(() -> node.operate("backup", "--test", "-f", "json"))
         .hasMessageContainingAll("status 1", "\"state\":\"failed\"", lost + " is missing");
     assertThat(node.operate("list")).contains("reports a failed restore test on node1");

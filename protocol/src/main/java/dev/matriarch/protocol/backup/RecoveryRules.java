@@ -127,7 +127,8 @@ public final class RecoveryRules {
   }
 
   /**
-   * Chooses for a standby, which needs the archive only up to the WAL that the leader still has.
+   * Chooses for a standby. The archive must reach the WAL that the leader still has, and have no
+   * hole beyond it either, because the leader may remove that WAL during the restore.
    *
    * @param streamedFrom the start of that WAL
    */
@@ -142,7 +143,7 @@ public final class RecoveryRules {
     if (!(choice instanceof Route route)) {
       return new Refused("the repository has no good backup");
     }
-    var lost = coverage.lostSegment(route.backup());
+    var lost = coverage.span(route.backup()).flatMap(ArchiveCoverage.Span::hole);
     return lost.isPresent() ? new Refused("the archive lacks " + lost.get(), true) : route;
   }
 

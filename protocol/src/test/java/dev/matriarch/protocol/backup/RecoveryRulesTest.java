@@ -222,8 +222,16 @@ class RecoveryRulesTest {
   }
 
   @Test
+  void aStandbyIsNotBuiltAcrossAHoleThatOnlyTheLeadersWalCovers() {
+    archive.files.remove(segment(1, 8));
+
+    assertThat(forStandby("0/7000000")).contains("lacks " + segment(1, 8));
+  }
+
+  @Test
   void aStandbyNeedsTheArchiveOnlyUpToTheLeadersWal() {
     archive.files.remove(segment(1, 8));
+    archive.files.remove(segment(1, 9));
 
     assertThat(forStandby("0/8000000")).startsWith("late");
     assertThat(forStandby("0/9000000")).contains("lacks " + segment(1, 8));

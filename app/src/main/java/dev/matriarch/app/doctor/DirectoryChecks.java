@@ -6,8 +6,10 @@ import dev.matriarch.backup.dump.DumpFiles;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.NonEmpty;
+import dev.matriarch.postgres.data.InaccessibleFiles;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.WalLocation;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +33,8 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
 
   /** 0700 and 0750: PostgreSQL refuses a data directory with more permissions. */
   private static final String DATA_MODE = "rwx[r-]-[x-]---";
+
+  private static final int INACCESSIBLE_MAX = 10;
 
   List<Finding> run(Optional<Path> configuration) {
     var findings = new ArrayList<Finding>();
@@ -60,6 +64,7 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
         .postgresql()
         .ifPresent(it -> {
           findings.add(data(it.dataDir()));
+          findings.addAll(inaccessible(it.dataDir(), account));
           it.walDir().ifPresent(wal -> findings.addAll(wal(wal, it.dataDir())));
           findings.addAll(movedAside(it.dataDir()));
           findings.addAll(dumps(it.dataDir()));
@@ -131,6 +136,29 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
           "could not read postgresql.data_dir: " + FileFailure.withFile(e),
           "Run the command as root or as the agent's user.");
     }
+  }
+
+  static List<Finding> inaccessible(Path dataDir, AgentUser account) {
+    if (!Files.exists(dataDir.resolve("PG_VERSION")) || !account.canWrite(dataDir)) {
+      return List.of(); // the check of the data directory reports it
+    }
+    Optional<String> user;
+    try {
+      user = OsUser.of(dataDir).switchTo();
+    } catch (IllegalStateException _) {
+      return List.of(); // this user cannot act as its owner
+    }
+    var files = new InaccessibleFiles(dataDir, user);
+    return files.find().stream()
+        .limit(INACCESSIBLE_MAX)
+        .map(it ->
+            DIRECTORIES.warning(
+                "%s, which makes %s fail"
+                    .formatted(
+                        files.describe(it),
+                        it.isReadable() ? "pg_rewind" : "backups, clones and pg_rewind"),
+                InaccessibleFiles.REMEDY))
+        .toList();
   }
 
   private List<Finding> wal(Path directory, Path dataDir) {

@@ -19,6 +19,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,6 +53,35 @@ final class ChecksTest {
         .settings()
         .postgresql()
         .orElseThrow();
+  }
+
+  @Test
+  void filesThatPostgresCannotUseAreNamedAlsoInALinkedDirectory() throws IOException {
+    write("data/PG_VERSION", "17");
+    write("data/client.key", "");
+    write("wal/notes", "");
+    write("wal/lost+found/1", "");
+    Files.createSymbolicLink(folder.resolve("data/pg_wal"), folder.resolve("wal"));
+    try (var all = Files.walk(folder)) {
+      for (var path : all.toList()) {
+        var mode =
+            switch (String.valueOf(path.getFileName())) {
+              case "client.key" -> "r--r--r--";
+              case "notes" -> "---------";
+              case "lost+found" -> "r-x------";
+              default -> "rwxrwxrwx";
+            };
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+      }
+    }
+
+    assertThat(
+            texts(
+                DirectoryChecks.inaccessible(folder.resolve("data"), AgentUser.OWN),
+                Status.WARNING))
+        .satisfiesExactly(
+            it -> assertThat(it).contains("cannot write to %s/data/client.key".formatted(folder)),
+            it -> assertThat(it).contains("cannot read %s/data/pg_wal/notes".formatted(folder)));
   }
 
   @Test

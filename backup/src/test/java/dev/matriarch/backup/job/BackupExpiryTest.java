@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,10 @@ class BackupExpiryTest {
     private void run() throws Exception {
       server.configure("repo1-retention-archive=2");
       var first = server.good("full", ALONE);
+      var stray = Files.writeString(server.host().dataDir().resolve("stray"), "text");
+      Files.setPosixFilePermissions(stray, Set.of());
+      assertThat(backUp("full")).contains("cannot read " + stray);
+      Files.delete(stray);
       var file = damageTable();
 
       var failures = List.of(backUp("full"), backUp("full"), backUp("diff"));

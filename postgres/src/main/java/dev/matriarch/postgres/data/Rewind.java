@@ -74,7 +74,10 @@ public record Rewind(
 
     record Done(String detail) implements Result {}
 
-    /** The source did not answer, is not ready or does not lead; nothing was changed. */
+    /**
+     * The source did not answer, is not ready or does not lead, or there are {@link
+     * InaccessibleFiles}; nothing was changed.
+     */
     record TryAgain(String why) implements Result {}
 
     /** The source has refused the login; nothing was changed. */
@@ -107,7 +110,7 @@ public record Rewind(
     if (stoppedStandby().isPresent() && ControlFile.awaitsBackupEnd(dataDir)) {
       return new Result.Cannot("the data has not become consistent since it was copied or rewound");
     }
-    var unready = watch.during(() -> checkpointOf(source));
+    var unready = watch.during(() -> prepare(source));
     if (unready.isPresent()) {
       return watch.ended().<Result>map(Result.TryAgain::new).orElse(unready.get());
     }
@@ -174,15 +177,22 @@ public record Rewind(
 
   /**
    * pg_rewind reads the source's timeline from its control file, where a promotion shows only after
-   * the next checkpoint; before that it would find nothing to do.
+   * the next checkpoint; before that it would find nothing to do. The files come first, so that
+   * attempts which they prevent cause no checkpoints.
    */
-  private static Optional<Result> checkpointOf(Source source) {
+  private Optional<Result> prepare(Source source) {
     var target = PgConnection.to(source.server(), source.role());
     try (var connection = target.open(PgConnection.SHORT_JOB, CHECKPOINT_TIMEOUT)) {
       if (!source.mayBeStandby()
           && Sql.row(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1))) {
         return Optional.of(
             new Result.TryAgain("%s is not a primary yet".formatted(source.server())));
+      }
+      var obstacle =
+          new InaccessibleFiles(dataDir, osUser)
+              .rewindObstacle(connection, source.server().format());
+      if (obstacle.isPresent()) {
+        return obstacle.map(Result.TryAgain::new);
       }
       checkpointIfAllowed(connection);
       var timeline = Checkpoint.timeline(connection);

@@ -180,6 +180,36 @@ class RewindTest {
   }
 
   @Test
+  void rewindWaitsForFilesOnWhichItWouldFailHalfWay() throws Exception {
+    promote(2);
+    a.execute("INSERT INTO t VALUES (7)");
+    a.stop();
+    var onSource = stray(b, "base/client.key", "---------");
+    var onTarget = stray(a, "base/client.key", "r--------");
+    var removed = stray(a, "notes", "---------");
+
+    assertThat(rewind(a, BIN, false, b, 2))
+        .isInstanceOfSatisfying(
+            Result.TryAgain.class,
+            it -> assertThat(it.why()).contains(b.endpoint().format(), "base/client.key"));
+    Files.setPosixFilePermissions(onSource, PosixFilePermissions.fromString("r--------"));
+    assertThat(rewind(a, BIN, false, b, 2))
+        .isInstanceOfSatisfying(
+            Result.TryAgain.class,
+            it -> assertThat(it.why()).contains("cannot write to " + onTarget));
+    Files.setPosixFilePermissions(onTarget, PosixFilePermissions.fromString("rw-------"));
+
+    assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Done.class);
+    assertThat(removed).doesNotExist();
+  }
+
+  private static Path stray(Node node, String name, String mode) throws IOException {
+    var file = Files.writeString(node.dataDir().resolve(name), "text");
+    PgFixture.own(file);
+    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
+  }
+
+  @Test
   void runningPostgresIsNeverRewound() throws Exception {
     promote(2);
     assertThat(rewind(a, BIN, false, b, 2))

@@ -65,11 +65,6 @@ record DumpCopy(PostgresHost host, RestorePlan plan) {
               .run(database, tables, primary.catalog());
       var notes = new ArrayList<>(dumped.notes());
       plan.damage().map("The dump may have damaged rows: %s."::formatted).ifPresent(notes::add);
-      for (var location : new RestoreDirectory(host, plan).replayedTablespaces()) {
-        notes.add(
-            "The recovery has recreated a dropped tablespace in %s on %s. Delete its files there before you use that directory again."
-                .formatted(location, host.agent().name()));
-      }
       primary.warning().ifPresent(notes::add);
       return new DumpReport.Result(
           files.data().toString(),

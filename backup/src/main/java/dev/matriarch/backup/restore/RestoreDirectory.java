@@ -170,22 +170,6 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
     }
   }
 
-  /**
-   * The locations of tablespaces that the replay has created. They are not the copy's own, so
-   * {@link #delete} leaves them.
-   */
-  List<Path> replayedTablespaces() throws IOException {
-    var locations = new ArrayList<Path>();
-    try (var links = Files.newDirectoryStream(path().resolve("pg_tblspc"), Files::isSymbolicLink)) {
-      for (var link : links) {
-        if (!plan.tablespaces().containsKey(link.getFileName().toString())) {
-          locations.add(Files.readSymbolicLink(link));
-        }
-      }
-    }
-    return locations;
-  }
-
   /** PostgreSQL must not be running in it. */
   void delete() throws IOException {
     endOrphans();
@@ -193,6 +177,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
       Files.setPosixFilePermissions(path().resolve("pg_tblspc"), mode());
     }
     if (Files.exists(path())) {
+      new ReplayedTablespaces(host.dataDir(), path(), plan.suffix()).delete();
       // The agent has created them, but an interrupted copy may not have linked them yet.
       for (var directory : all()) {
         if (!directory.equals(path()) && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {

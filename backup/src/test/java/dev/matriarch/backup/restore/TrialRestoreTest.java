@@ -41,6 +41,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,6 +69,11 @@ class TrialRestoreTest {
   void aRestoreTestTouchesNothingAndFindsDamage(String version, String scenario)
       throws IOException {
     run(version, scenario);
+  }
+
+  @Test
+  void aTablespaceThatOnlyTheReplayHasCreatedIsDeletedWithTheCopy() throws IOException {
+    run("newest", "replayed");
   }
 
   /** pgBackRest and its configuration are found through the environment. */
@@ -106,6 +112,7 @@ class TrialRestoreTest {
           case "space" -> scenario.space();
           case "abandoned" -> scenario.abandoned();
           case "isolated" -> scenario.isolated();
+          case "replayed" -> scenario.replayed();
           case "damaged" -> scenario.damaged();
           case "unchecksummed" -> scenario.unchecksummed();
           default -> throw new IllegalArgumentException(arguments[1]);
@@ -274,6 +281,44 @@ class TrialRestoreTest {
       }
       assertThat(file).doesNotExist();
       assertThat(host.query("SELECT count(*) FROM t")).isEqualTo("128");
+    }
+
+    private void replayed() throws Exception {
+      var backup = backUp();
+      var names = List.of("alone", "older", "reused");
+      var space = folder.resolve("space");
+      for (var name : names) {
+        asOwner("mkdir", space + "/" + name);
+        host.execute("CREATE TABLESPACE %1$s LOCATION '%2$s/%1$s'".formatted(name, space));
+        fill(name, name, 1);
+      }
+      var table = Path.of(host.query("SELECT pg_relation_filepath('alone')"));
+      var version = table.getName(2);
+      archive();
+      // The copy must not see the drops.
+      host.execute("ALTER SYSTEM SET archive_command = 'true'");
+      host.execute("SELECT pg_reload_conf()");
+      for (var name : names) {
+        host.execute("DROP TABLE " + name);
+        host.execute("DROP TABLESPACE " + name);
+      }
+      var notes = Files.createFile(space.resolve("alone/notes"));
+      asOwner("mkdir", space + "/older/" + version);
+      var plan = plan(backup, RestorePlan.DUMP);
+      new RestoreDirectory(host.postgres, plan).copy(_ -> {});
+      var _ =
+          new PrivateServer(host.postgres, plan).recover(host.dynamic(), Optional.empty(), _ -> {});
+      assertThat(space.resolve("alone").resolve(table.subpath(2, 5))).exists();
+      // As a standby does when it replays a new CREATE TABLESPACE.
+      Files.createSymbolicLink(host.dataDir().resolve("pg_tblspc/1"), space.resolve("reused"));
+
+      new DumpCopy(host.postgres, plan).delete();
+
+      try (var left = Files.list(space.resolve("alone"))) {
+        assertThat(left).containsExactly(notes);
+      }
+      assertThat(space.resolve("older").resolve(version)).exists();
+      assertThat(space.resolve("reused").resolve(version)).exists();
     }
 
     private void damaged() throws Exception {

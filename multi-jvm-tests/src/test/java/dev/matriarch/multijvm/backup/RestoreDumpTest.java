@@ -97,21 +97,6 @@ class RestoreDumpTest {
   }
 
   @Test
-  void aTablespaceThatTheRecoveryRecreatesIsNamed() {
-    cluster = TestCluster.onLoopback("restore-dump-tablespace", 1, TestCluster.quorumMode());
-    var node = start();
-    var location = node.folder().resolve("tablespace").toString();
-    node.onHost(List.of("install", "-d", "-o", "postgres", location)).require();
-    node.execute("CREATE TABLESPACE s LOCATION '%s'".formatted(location));
-    sql(node, "app", "CREATE TABLE orders TABLESPACE s AS SELECT 1 AS n");
-    var time = now(node);
-    sql(node, "app", "DROP TABLE orders");
-    node.execute("DROP TABLESPACE s");
-
-    assertThat(dump(node, time, "--table=orders")).contains("dropped tablespace in " + location);
-  }
-
-  @Test
   void noCopyOutlivesItsDumpOrReplacesTheData() {
     cluster = TestCluster.onLoopback("restore-dump-ends", 1, TestCluster.quorumMode());
     // An agent that runs as root does not pass peer authentication.

@@ -7,6 +7,7 @@ import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LeftoverCleanup;
 import dev.matriarch.postgres.data.OwnDirectories;
+import dev.matriarch.postgres.data.OwnFiles;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.file.ArchiveGapFile;
@@ -101,17 +102,22 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   /** Cleans up after a previous agent that was killed. */
   public Outcome cleanUp() {
-    if (Files.exists(dataDir().resolve("PG_VERSION"))) {
-      try {
-        ConfLocation.of(settings()).find();
-      } catch (IOException e) {
-        return new Outcome.Failed("could not write the PostgreSQL configuration: " + e);
-      }
-    }
     if (resources.mark().isOf(RebuildMark.Work.FOUNDING)) {
       stop(true); // the recovery of a custom bootstrap must not outlive its agent
     }
-    return new LeftoverCleanup(agentDir(), resources.guardian().controlDir(), settings()).remove();
+    var removed =
+        new LeftoverCleanup(agentDir(), resources.guardian().controlDir(), settings()).remove();
+    try {
+      if (resources.mark().isOf(RebuildMark.Work.REWIND) && Files.exists(dataDir())) {
+        new OwnFiles(dataDir()).putBack();
+      }
+      if (Files.exists(dataDir().resolve("PG_VERSION"))) {
+        ConfLocation.of(settings()).find();
+      }
+    } catch (IOException e) {
+      return new Outcome.Failed("could not write the PostgreSQL configuration: " + e);
+    }
+    return removed;
   }
 
   public IncarnationFile incarnationFile() {

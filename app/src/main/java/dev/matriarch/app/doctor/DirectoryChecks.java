@@ -152,12 +152,7 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
     return files.find().stream()
         .limit(INACCESSIBLE_MAX)
         .map(it ->
-            DIRECTORIES.warning(
-                "%s, which makes %s fail"
-                    .formatted(
-                        files.describe(it),
-                        it.isReadable() ? "pg_rewind" : "backups, clones and pg_rewind"),
-                InaccessibleFiles.REMEDY))
+            DIRECTORIES.warning("%s, %s".formatted(files.describe(it), it.effect()), it.remedy()))
         .toList();
   }
 

@@ -59,6 +59,7 @@ final class ChecksTest {
   void filesThatPostgresCannotUseAreNamedAlsoInALinkedDirectory() throws IOException {
     write("data/PG_VERSION", "17");
     write("data/client.key", "");
+    write("data/base/stray", "");
     write("wal/notes", "");
     write("wal/lost+found/1", "");
     Files.createSymbolicLink(folder.resolve("data/pg_wal"), folder.resolve("wal"));
@@ -66,7 +67,7 @@ final class ChecksTest {
       for (var path : all.toList()) {
         var mode =
             switch (String.valueOf(path.getFileName())) {
-              case "client.key" -> "r--r--r--";
+              case "client.key", "stray" -> "r--r--r--";
               case "notes" -> "---------";
               case "lost+found" -> "r-x------";
               default -> "rwxrwxrwx";
@@ -74,13 +75,15 @@ final class ChecksTest {
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
       }
     }
+    Files.createSymbolicLink(folder.resolve("data/server.crt"), Path.of("../server.crt"));
 
     assertThat(
             texts(
                 DirectoryChecks.inaccessible(folder.resolve("data"), AgentUser.OWN),
                 Status.WARNING))
-        .satisfiesExactly(
-            it -> assertThat(it).contains("cannot write to %s/data/client.key".formatted(folder)),
+        .satisfiesExactlyInAnyOrder(
+            it -> assertThat(it).contains("cannot write to %s/data/base/stray".formatted(folder)),
+            it -> assertThat(it).contains("data/server.crt is a symbolic link"),
             it -> assertThat(it).contains("cannot read %s/data/pg_wal/notes".formatted(folder)));
   }
 

@@ -98,6 +98,7 @@ public record BaseBackup(
         outcome = watch.during(copy);
       }
       if (outcome instanceof Outcome.Done) {
+        new OwnFiles(dataDir).inheritLinks();
         // The copy must not inherit the ID of the source's data directory.
         IncarnationFile.markAsCopy(dataDir);
         succeeded = true;

@@ -13,15 +13,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds what PostgreSQL's user cannot read or write in a data directory, its WAL directory and its
- * tablespaces. PostgreSQL runs with such a stray file, but a copy of the directory fails, and
- * pg_rewind fails after it has begun to change its target. All calls block.
+ * Finds what a clone, a backup or pg_rewind cannot handle in a data directory, its WAL directory
+ * and its tablespaces. PostgreSQL runs with such a stray file, but a copy of the directory fails or
+ * lacks it, and pg_rewind fails after it has begun to change its target. All calls block.
  *
  * @param osUser the user to switch to; empty if this process runs as PostgreSQL's user
  */
 public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
-  /** What the operator does about such a file. */
-  public static final String REMEDY =
+  private static final String GIVE_ACCESS =
       "Move it out of the data directory, or give the owner of the data directory read and write"
           + " access to it (chown, chmod u+rw).";
 
@@ -34,6 +33,9 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
+
+  /** PostgreSQL has no code of its own for ENXIO, with which a socket fails to open. */
+  private static final String INTERNAL_ERROR = "XX000";
 
   private static final String MAY_OPEN =
       """
@@ -56,13 +58,42 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
        WHERE NOT isdir AND (size > 0 OR current_setting('server_version_num')::int >= 140000)
       """;
 
+  /** What is wrong with an entry. */
+  public enum Kind {
+    UNREADABLE,
+    UNWRITABLE,
+    LINK,
+    SOCKET
+  }
+
   /**
    * A file or directory.
    *
    * @param path relative to the data directory
-   * @param isReadable then it is not writable
    */
-  public record Entry(String path, boolean isDirectory, boolean isReadable) {}
+  public record Entry(String path, boolean isDirectory, Kind kind) {
+    public boolean isReadable() {
+      return kind != Kind.UNREADABLE;
+    }
+
+    /** A clause to follow its description. */
+    public String effect() {
+      return switch (kind) {
+        case UNREADABLE -> "which makes backups, clones and pg_rewind fail";
+        case UNWRITABLE -> "which makes pg_rewind fail";
+        case LINK -> "which a new member does not get when it clones this one";
+        case SOCKET -> "which makes pg_rewind from this member fail since PostgreSQL 14";
+      };
+    }
+
+    public String remedy() {
+      return switch (kind) {
+        case UNREADABLE, UNWRITABLE -> GIVE_ACCESS;
+        case LINK -> "Name its target in the configuration, or replace the link with a copy.";
+        case SOCKET -> "Set unix_socket_directories to a directory outside the data directory.";
+      };
+    }
+  }
 
   /** Empty also if the search fails. It does not enter the directories that it returns. */
   public List<Entry> find() {
@@ -73,21 +104,44 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
     var expression =
         "-regextype posix-extended -regex "
             + SKIPPED
-            + " -prune -o ( -type f -o -type d )"
+            + " -prune -o ( -type l -o -type s ) -printf r%y%p\\n -o ( -type f -o -type d )"
             + " ( ! -readable -o ! -writable -o -type d ! -executable ) -links +0 -prune"
             + " ( -readable ( -type f -o -executable ) -printf r -o -printf - ) -printf %y%p\\n";
     argv.addAll(List.of(expression.split(" ", -1)));
     return PgCommand.of(osUser, argv).run(TIMEOUT) instanceof PgCommand.Result.Exited it
-        ? it.stdout().lines().flatMap(line -> parse(line, root)).toList()
+        ? it.stdout().lines().flatMap(line -> parse(line, root)).filter(this::matters).toList()
         : List.of();
   }
 
   private static Stream<Entry> parse(String line, String root) {
-    return line.startsWith(root, 2)
-        ? Stream.of(
-            new Entry(
-                line.substring(2 + root.length()), line.charAt(1) == 'd', line.charAt(0) == 'r'))
-        : Stream.empty();
+    if (!line.startsWith(root, 2)) {
+      return Stream.empty();
+    }
+    var kind =
+        switch (line.charAt(1)) {
+          case 'l' -> Kind.LINK;
+          case 's' -> Kind.SOCKET;
+          default -> line.charAt(0) == 'r' ? Kind.UNWRITABLE : Kind.UNREADABLE;
+        };
+    return Stream.of(new Entry(line.substring(2 + root.length()), line.charAt(1) == 'd', kind));
+  }
+
+  private boolean matters(Entry entry) {
+    return switch (entry.kind()) {
+      case UNREADABLE, SOCKET -> true;
+      case UNWRITABLE -> !isSetAside(entry);
+      case LINK -> new OwnFiles(dataDir).isOwn(top(entry));
+    };
+  }
+
+  /** Moving a directory takes write access to it. */
+  private boolean isSetAside(Entry entry) {
+    return new OwnFiles(dataDir).keeps(top(entry))
+        && (!entry.isDirectory() || entry.path().contains("/"));
+  }
+
+  private Path top(Entry entry) {
+    return dataDir.resolve(entry.path().replaceFirst("/.*", ""));
   }
 
   private List<Path> links() {
@@ -100,47 +154,53 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
 
   /** With the absolute path, and without the remedy. */
   public String describe(Entry entry) {
-    return "user %s cannot %s %s/%s"
-        .formatted(
-            osUser.orElseGet(() -> System.getProperty("user.name")),
-            entry.isReadable() ? "write to" : "read",
-            dataDir.toAbsolutePath(),
-            entry.path());
+    var user = osUser.orElseGet(() -> System.getProperty("user.name"));
+    var path = dataDir.toAbsolutePath() + "/" + entry.path();
+    return switch (entry.kind()) {
+      case UNREADABLE -> "user %s cannot read %s".formatted(user, path);
+      case UNWRITABLE -> "user %s cannot write to %s".formatted(user, path);
+      case LINK -> path + " is a symbolic link";
+      case SOCKET -> path + " is a socket";
+    };
   }
 
   /**
-   * Why a rewind of this directory would fail, with the remedy.
+   * The result in place of a rewind of this directory that would fail halfway.
    *
    * @param source a session of the rewind role
    */
-  Optional<String> rewindObstacle(Connection source, String sourceName) throws SQLException {
+  Optional<Rewind.Result> rewindObstacle(Connection source, String sourceName) throws SQLException {
     // Without these privileges, pg_rewind itself ends before any change.
     if (!Sql.row(source, MAY_OPEN, it -> it.getBoolean(1))) {
       return Optional.empty();
     }
-    var reason = unreadable(source).map(it -> "on its source %s: %s".formatted(sourceName, it));
-    if (reason.isEmpty()) {
-      reason = unwritable(source).map(it -> "on this member: " + describe(it));
-    }
-    return reason.map(
-        it -> "the data is unchanged, because pg_rewind would fail %s. %s".formatted(it, REMEDY));
-  }
-
-  private static Optional<String> unreadable(Connection source) {
     try {
       Sql.execute(source, OPEN_ALL, "^" + SKIPPED + "$");
-      return Optional.empty();
     } catch (SQLException e) {
-      // Any other error says nothing about permissions, and is left to pg_rewind.
-      return INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())
-          ? String.valueOf(e.getMessage()).replaceFirst("^ERROR: ", "").lines().findFirst()
-          : Optional.empty();
+      var error = String.valueOf(e.getMessage()).replaceAll("(?s)^ERROR: |\\n.*", "");
+      var where = "on its source %s: %s".formatted(sourceName, error);
+      if (INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+        return Optional.of(awaitAccess(where));
+      }
+      if (INTERNAL_ERROR.equals(e.getSQLState())) {
+        return Optional.of(new Rewind.Result.Cannot("pg_rewind would fail " + where));
+      }
+      // Any other error says nothing about the files, and is left to pg_rewind.
     }
+    return unwritable(source).map(it -> awaitAccess("on this member: " + describe(it)));
+  }
+
+  private static Rewind.Result awaitAccess(String where) {
+    return new Rewind.Result.TryAgain(
+        "the data is unchanged, because pg_rewind would fail %s. %s".formatted(where, GIVE_ACCESS));
   }
 
   /** A file that the source lacks is only removed, which needs no access to it. */
   private Optional<Entry> unwritable(Connection source) throws SQLException {
     for (var entry : find()) {
+      if (entry.kind() == Kind.LINK || entry.kind() == Kind.SOCKET || isSetAside(entry)) {
+        continue;
+      }
       if (entry.isDirectory()
           || Sql.value(source, "SELECT size FROM pg_stat_file(?, true)", entry.path())
               .isPresent()) {

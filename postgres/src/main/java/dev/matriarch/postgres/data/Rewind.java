@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
 /**
  * Runs pg_rewind to undo local changes that are not in the leader's history. PostgreSQL must be
  * stopped. pg_rewind recovers a crashed primary itself; a crashed standby must first be started and
- * stopped cleanly.
+ * stopped cleanly. The member keeps its {@link OwnFiles}.
  *
  * @param agentDir the agent's own directory, for the file with the password
  * @param mark set before anything changes. After {@link Result.Broken} it stays until the caller
@@ -115,6 +115,8 @@ public record Rewind(
       return watch.ended().<Result>map(Result.TryAgain::new).orElse(unready.get());
     }
     try (var passFile = SecretFile.passFile(agentDir, source.server(), source.role(), osUser)) {
+      var own = new OwnFiles(dataDir);
+      own.prepare();
       mark.set(RebuildMark.Work.REWIND, dataDir);
       var incarnation = IncarnationFile.contentOf(dataDir);
       var writesWal = hidesTimeline();
@@ -124,7 +126,13 @@ public record Rewind(
       // pg_rewind starts a single-user server if crash recovery is needed.
       var environment = StaleLockFiles.prepareStart(dataDir);
       var command = new PgCommand(osUser, argv(source, passFile.path()), environment);
-      var ended = watch.during(() -> command.run(SourceWatch.UNTIL_ENDED, watch));
+      PgCommand.Result ended;
+      try {
+        own.setAside();
+        ended = watch.during(() -> command.run(SourceWatch.UNTIL_ENDED, watch));
+      } finally {
+        own.putBack();
+      }
       var judged = judge(ended, watch);
       if (judged instanceof Result.Done) {
         new WalRepair(dataDir).afterRewind(source.timeline());
@@ -192,7 +200,7 @@ public record Rewind(
           new InaccessibleFiles(dataDir, osUser)
               .rewindObstacle(connection, source.server().format());
       if (obstacle.isPresent()) {
-        return obstacle.map(Result.TryAgain::new);
+        return obstacle;
       }
       checkpointIfAllowed(connection);
       var timeline = Checkpoint.timeline(connection);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
+import dev.matriarch.postgres.Remains;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.data.Rewind.Result;
 import dev.matriarch.postgres.file.IncarnationFile;
@@ -19,12 +20,16 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -125,6 +130,7 @@ class RewindTest {
     d.execute("CHECKPOINT");
 
     assertThat(rewind(c, BIN, false, d, 3)).isInstanceOf(Result.Done.class);
+    Files.writeString(c.dataDir().resolve("postgresql.auto.conf"), "");
     c.configure();
     c.follow(d);
     c.start();
@@ -186,7 +192,7 @@ class RewindTest {
     a.stop();
     var onSource = stray(b, "base/client.key", "---------");
     var onTarget = stray(a, "base/client.key", "r--------");
-    var removed = stray(a, "notes", "---------");
+    var removed = stray(a, "base/notes", "---------");
 
     assertThat(rewind(a, BIN, false, b, 2))
         .isInstanceOfSatisfying(
@@ -201,6 +207,67 @@ class RewindTest {
 
     assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Done.class);
     assertThat(removed).doesNotExist();
+  }
+
+  @Test
+  void memberKeepsItsOwnFilesWhateverTheirTypeAndMode() throws Exception {
+    promote(2);
+    a.execute("INSERT INTO t VALUES (7)");
+    for (var node : List.of(a, b)) {
+      var data = node.dataDir();
+      node.execute("ALTER SYSTEM SET cluster_name = " + node.name());
+      Files.writeString(stray(node, "server.crt", "rw-------"), node.name());
+      stray(node, "server.key", "r--------");
+      PgFixture.own(Files.createDirectory(data.resolve("log")));
+      stray(node, "log/" + node.name(), "rw-------");
+      PgFixture.own(Files.writeString(node.home().resolve("more.conf"), ""));
+      Files.createSymbolicLink(data.resolve("more.conf"), Path.of("../more.conf"));
+      // The crash recovery that pg_rewind runs needs this file.
+      node.configure("include 'more.conf'");
+    }
+    a.kill();
+    leaveSocket(a, "server.socket");
+    stray(b, "server.socket", "rw-------");
+
+    assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Done.class);
+
+    var data = a.dataDir();
+    assertThat(data.resolve("server.crt")).hasContent("a");
+    assertThat(Files.getPosixFilePermissions(data.resolve("server.key"))).hasSize(1);
+    assertThat(data.resolve("more.conf")).isSymbolicLink();
+    assertThat(data.resolve("log").toFile().list()).containsExactly("a");
+    assertThat(a.home()).isDirectoryNotContaining("glob:**own-files*");
+    a.follow(b);
+    a.start();
+    awaitStreaming(a, b);
+    assertThat(a.query("SHOW cluster_name")).isEqualTo("a");
+  }
+
+  @Test
+  void socketOnTheSourceCostsNoDataAndTheCloneKeepsTheLinks() throws Exception {
+    promote(2);
+    a.execute("INSERT INTO t VALUES (7)");
+    a.stop();
+    leaveSocket(b, "server.socket");
+    var link = Files.createSymbolicLink(a.dataDir().resolve("server.crt"), Path.of("../own.crt"));
+
+    assertThat(rewind(a, BIN, false, b, 2))
+        .isInstanceOf(
+            TestPrograms.BINARIES.version().major() < 14 ? Result.Done.class : Result.Cannot.class);
+    assertThat(a.mark().isSet()).isFalse();
+
+    PgFixture.assertDone(
+        new Remains(a.dataDir()).replace(new OwnDirectories(a.dataDir(), a.controlDir())));
+    PgFixture.assertDone(a.clone(b));
+    assertThat(Files.readSymbolicLink(link)).isEqualTo(Path.of("../own.crt"));
+  }
+
+  private static void leaveSocket(Node node, String name) throws IOException {
+    var path = node.dataDir().resolve(name);
+    try (var socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+      socket.bind(UnixDomainSocketAddress.of(path));
+    }
+    PgFixture.own(path);
   }
 
   private static Path stray(Node node, String name, String mode) throws IOException {

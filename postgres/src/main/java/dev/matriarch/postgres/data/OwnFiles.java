@@ -1,0 +1,201 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.postgres.file.AtomicWriter;
+import dev.matriarch.postgres.file.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The entries of a data directory that are not the cluster's data: settings, certificates, logs,
+ * links, and whatever else was put there. pg_rewind would replace them with the leader's, delete
+ * them, or fail on them.
+ *
+ * <p>They wait beside the data directory while it runs. They are only renamed, so each keeps its
+ * type, owner and mode, and is whole in one of the two places after a power loss.
+ */
+public record OwnFiles(Path dataDir) {
+  private static final Logger LOG = LoggerFactory.getLogger(OwnFiles.class);
+
+  /** These describe the data or the running server. */
+  private static final Pattern DATA_FILE =
+      Pattern.compile(
+          "PG_VERSION|(backup_label|tablespace_map)(\\.old)?|backup[._]manifest|current_logfiles"
+              + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|pgsql_tmp.*"
+              + "|matriarch\\.(generation|incarnation|promoted|recovered)");
+
+  /** Extensions also name their directories in this way. */
+  private static final Pattern DATA_DIRECTORY =
+      Pattern.compile("base|global|pg_(?!logs?$)[a-z_]+|lost\\+found");
+
+  private static final Pattern LOGS = Pattern.compile("(pg_)?logs?|.*\\.(log|csv)");
+
+  /** A link may lead to a large tree, or form a cycle. */
+  private static final int COPIES_MAX = 1000;
+
+  private static final long COPY_BYTES_MAX = 256 << 10;
+
+  /** For an entry of the top directory. */
+  boolean isOwn(Path entry) {
+    return !DATA_FILE.matcher(name(entry)).matches()
+        && (!DATA_DIRECTORY.matcher(name(entry)).matches() || Files.isRegularFile(entry));
+  }
+
+  /** Whether a rewind leaves this entry of the top directory alone. */
+  boolean keeps(Path entry) {
+    try {
+      var parent = DurableFiles.parentOf(aside());
+      return isOwn(entry) && Files.isWritable(parent) && device(entry).equals(device(parent));
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /**
+   * Makes the plain, writable copies that {@link #setAside} leaves in place of the files. pg_rewind
+   * reads the configuration, and may need a certificate or a script from here.
+   */
+  void prepare() throws IOException {
+    var aside = aside();
+    if (!DurableFiles.isEmptyOrAbsent(aside)) {
+      var now = LocalDateTime.now(ZoneId.systemDefault());
+      var older = Files.move(aside, Path.of(aside + MoveAside.suffix("old", now)));
+      LOG.warn("keeping the files that an earlier rewind has left in {}", older);
+    }
+    remove(copies());
+    var queue = new ArrayDeque<>(list(dataDir).stream().filter(this::keeps).toList());
+    restrict(Files.createDirectory(copies()), true);
+    for (var n = 0; n < COPIES_MAX && !queue.isEmpty(); n++) {
+      var path = queue.remove();
+      var copy = copies().resolve(dataDir.relativize(path));
+      if (!Files.isReadable(path)) {
+        continue;
+      }
+      if (Files.isDirectory(path)) {
+        restrict(Files.createDirectory(copy), true);
+        list(path).stream()
+            .filter(it -> !LOGS.matcher(name(path)).matches() && !LOGS.matcher(name(it)).matches())
+            .forEach(queue::add);
+      } else if (Files.isRegularFile(path)
+          && (name(path).endsWith(".conf") || Files.size(path) <= COPY_BYTES_MAX)) {
+        restrict(Files.copy(path, copy), Files.isExecutable(path));
+      }
+    }
+  }
+
+  /** The rebuild marker must be set from before this call until after {@link #putBack}. */
+  void setAside() throws IOException {
+    var aside = aside();
+    var entries = list(dataDir).stream().filter(this::isOwn).toList();
+    var staying = entries.stream().filter(it -> !keeps(it)).toList();
+    if (!staying.isEmpty()) {
+      LOG.warn(
+          "pg_rewind may replace or delete {}, which cannot be renamed into {}", staying, aside);
+    }
+    if (staying.size() < entries.size()) {
+      restrict(Files.createDirectories(aside), true);
+      DurableFiles.syncDirectory(DurableFiles.parentOf(aside));
+      entries.stream().filter(it -> !staying.contains(it)).forEach(it -> replaceByCopy(it, aside));
+      DurableFiles.syncDirectory(aside);
+      DurableFiles.syncDirectory(dataDir);
+    }
+    remove(copies());
+  }
+
+  private void replaceByCopy(Path entry, Path aside) {
+    try {
+      rename(entry, aside);
+      var copy = copies().resolve(name(entry));
+      if (Files.exists(copy)) {
+        rename(copy, dataDir);
+      }
+    } catch (IOException e) {
+      // A bind mount has the same device number.
+      LOG.warn("pg_rewind may replace or delete {}: {}", entry, e.toString());
+    }
+  }
+
+  /** Replaces what is in their place. It can be repeated after an interruption at any step. */
+  public void putBack() throws IOException {
+    var aside = aside();
+    if (Files.exists(aside)) {
+      for (var entry : list(aside)) {
+        remove(dataDir.resolve(name(entry)));
+        rename(entry, dataDir);
+      }
+      DurableFiles.syncDirectory(dataDir);
+      DurableFiles.delete(aside);
+    }
+  }
+
+  /** pg_basebackup omits links, so a clone gets those of the data that it replaces. */
+  void inheritLinks() {
+    try {
+      var replaced =
+          new MoveAside(dataDir)
+              .earlier().reversed().stream()
+                  .filter(it -> name(it).endsWith("." + OwnDirectories.REPLACED))
+                  .findFirst();
+      for (var old : replaced.isPresent() ? list(replaced.get()) : List.<Path>of()) {
+        var link = dataDir.resolve(name(old));
+        if (Files.isSymbolicLink(old)
+            && isOwn(old)
+            && Files.notExists(link, LinkOption.NOFOLLOW_LINKS)) {
+          Files.createSymbolicLink(link, Files.readSymbolicLink(old));
+        }
+      }
+      DurableFiles.syncDirectory(dataDir);
+    } catch (IOException e) {
+      LOG.warn("could not recreate the symbolic links of {}: {}", dataDir, e.toString());
+    }
+  }
+
+  private Path aside() throws IOException {
+    return Path.of(dataDir.toRealPath() + ".own-files");
+  }
+
+  private Path copies() {
+    return AtomicWriter.unfinished(dataDir.resolve("own-files"));
+  }
+
+  private void restrict(Path path, boolean isExecutable) throws IOException {
+    var mode = isExecutable ? "rwx------" : "rw-------";
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+    Files.setOwner(path, Files.getOwner(dataDir));
+  }
+
+  private static void rename(Path entry, Path directory) throws IOException {
+    Files.move(entry, directory.resolve(name(entry)), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private static void remove(Path path) throws IOException {
+    if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+      DurableFiles.deleteContent(path);
+    }
+    Files.deleteIfExists(path);
+  }
+
+  private static Object device(Path path) throws IOException {
+    return Files.getAttribute(path, "unix:dev", LinkOption.NOFOLLOW_LINKS);
+  }
+
+  private static List<Path> list(Path directory) throws IOException {
+    try (var entries = Files.list(directory)) {
+      return entries.sorted().toList();
+    }
+  }
+
+  private static String name(Path path) {
+    return String.valueOf(path.getFileName());
+  }
+}

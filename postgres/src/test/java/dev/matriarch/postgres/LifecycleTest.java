@@ -143,6 +143,28 @@ class LifecycleTest {
     assertThat(instance.control().state()).isEqualTo(ControlData.State.SHUT_DOWN);
   }
 
+  @Test
+  void aFormerPrimaryLosesOnlyItsSlotForConflictDetection() throws Exception {
+    instance.primary();
+    var slots = "SELECT string_agg(slot_name, ',' ORDER BY slot_name) FROM pg_replication_slots";
+    instance.execute("SELECT pg_create_physical_replication_slot('other')");
+    instance.execute(
+        TestInstance.BINARIES.version().major() < 19
+            ? "SELECT pg_create_physical_replication_slot('pg_conflict_detection')"
+            : "CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p"
+                + " WITH (connect = false, retain_dead_tuples)");
+    PgFixture.eventually(() -> instance.query(slots).equals("other,pg_conflict_detection"));
+    assertThat(instance.stop(PgStop.Mode.FAST)).isInstanceOf(Outcome.Done.class);
+
+    instance.standby();
+
+    assertThat(instance.query(slots)).isEqualTo("other");
+    if (TestInstance.BINARIES.version().major() >= 19) {
+      instance.execute("SELECT pg_promote()");
+      PgFixture.eventually(() -> instance.query(slots).equals("other,pg_conflict_detection"));
+    }
+  }
+
   private CrashRecovery recovery() {
     return new CrashRecovery(TestInstance.BINARIES, instance.user, instance.dataDir, TIMEOUT);
   }

@@ -86,10 +86,7 @@ public final class SlotFiles {
       return;
     }
     for (var name : change.get().remove()) {
-      if (Files.exists(directory(name))) {
-        Files.move(directory(name), unfinished(name), StandardCopyOption.ATOMIC_MOVE);
-        OwnedFile.syncDirectoryOf(directory(name));
-      }
+      discard(name);
     }
     var obstacles = new ArrayList<String>();
     for (var copy : change.get().add()) {
@@ -103,6 +100,14 @@ public final class SlotFiles {
       }
     }
     skipped = List.copyOf(obstacles);
+  }
+
+  /** Removes a slot, if it exists. PostgreSQL must not be running. */
+  public void discard(String name) throws IOException {
+    if (Files.exists(directory(name))) {
+      Files.move(directory(name), unfinished(name), StandardCopyOption.ATOMIC_MOVE);
+      OwnedFile.syncDirectoryOf(directory(name));
+    }
   }
 
   private void add(Copy copy) throws IOException {

@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.process;
 
 import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.file.SlotFiles;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.guardian.GuardianHome;
 import dev.matriarch.postgres.guardian.PostmasterLaunch;
@@ -9,6 +10,8 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessExit;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Starts the server under a guardian process. The configuration files must already be written.
@@ -37,6 +42,7 @@ public record PgStart(
     Supplier<Map<String, String>> environment) {
   public static final String STANDBY_SIGNAL = "standby.signal";
   public static final String RECOVERY_SIGNAL = "recovery.signal";
+  private static final Logger LOG = LoggerFactory.getLogger(PgStart.class);
   private static final Duration POLL = Duration.ofMillis(10);
 
   private static final Duration LOOK_FOR_IDLE_REPLAY = Duration.ofSeconds(2);
@@ -114,10 +120,25 @@ public record PgStart(
         .orElseGet(() -> {
           // Backends that outlived a killed postmaster would keep the shared memory in use.
           ServerProcesses.killOrphans(home.dataDir());
+          if (exists(STANDBY_SIGNAL)) {
+            discardConflictSlot();
+          }
           var variables = new HashMap<>(environment.get());
           variables.putAll(StaleLockFiles.prepareStart(home.dataDir()));
           return Guardian.start(new PostmasterLaunch(home, user, argv(), variables, deadline));
         });
+  }
+
+  /** A standby would send its last xmin to the primary forever, and SQL cannot drop it. */
+  private void discardConflictSlot() {
+    try {
+      new SlotFiles(home.dataDir()).discard(ReplicationSlot.CONFLICT_DETECTION);
+    } catch (IOException e) {
+      LOG.warn(
+          "could not remove the replication slot {}: {}",
+          ReplicationSlot.CONFLICT_DETECTION,
+          e.toString());
+    }
   }
 
   private Optional<String> obstacle() {

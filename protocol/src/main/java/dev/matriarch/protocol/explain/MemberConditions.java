@@ -212,6 +212,16 @@ final class MemberConditions {
     own.stream()
         .filter(slot -> originals.flatMap(it -> it.find(slot.name())).isEmpty())
         .forEach(this::slot);
+    var conflicts = ReplicationSlot.CONFLICT_DETECTION;
+    if (status.role().isStandby() && own.stream().anyMatch(it -> it.name().equals(conflicts))) {
+      add(
+          ConditionCode.SLOT_FAILING
+              .of(
+                  "still has replication slot %s, which can hold back vacuum on the primary"
+                      .formatted(conflicts))
+              .advise("Run: matriarch restart " + status.node())
+              .withSubject(conflicts));
+    }
   }
 
   private void slot(ReplicationSlot slot) {

@@ -28,6 +28,12 @@ public record ReplicationSlot(
     Optional<Decoding> decoding) {
 
   /**
+   * Since PostgreSQL 19, the slot of subscriptions with {@code retain_dead_tuples}. Only a primary
+   * advances or drops it, and creates it when it is needed.
+   */
+  public static final String CONFLICT_DETECTION = "pg_conflict_detection";
+
+  /**
    * The properties of a logical slot.
    *
    * @param synced PostgreSQL copied it from a primary; the flag remains after a promotion

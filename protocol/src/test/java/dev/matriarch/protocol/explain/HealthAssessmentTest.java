@@ -113,6 +113,15 @@ class HealthAssessmentTest {
             "a has removed WAL that replication slot late requires");
   }
 
+  @Test
+  void theSlotForConflictDetectionIsReportedOnlyOnAStandby() {
+    var members = healthy();
+    members.detail = slots(ReplicationSlot.physical("pg_conflict_detection", Optional.empty()));
+    assertThat(texts(members)).isEmpty();
+    assertThat(texts(members.hears(new One(A))))
+        .anyMatch(it -> it.startsWith("a still has replication slot pg_conflict_detection"));
+  }
+
   private static InstanceDetail slots(ReplicationSlot... slots) {
     return new InstanceDetail(
         Optional.empty(),

@@ -126,7 +126,10 @@ class SettingsLoaderTest {
                 new TreeMap<>(Map.of("sslmode", "prefer"))));
     assertThat(postgres.replication().password()).contains("0123");
     assertThat(postgres.basebackup())
-        .containsOnly(entry("verbose", ""), entry("max-rate", "100M"), entry("checkpoint", "fast"));
+        .containsOnly(
+            entry("verbose", List.of("")),
+            entry("max-rate", List.of("100M")),
+            entry("checkpoint", List.of("fast")));
     assertThat(postgres.parameters())
         .containsOnly(
             entry("log_statement", "ddl"),
@@ -260,6 +263,19 @@ class SettingsLoaderTest {
             "postgresql.authentication.replication.sslmode",
             "postgresql.authentication.replication.sslkey",
             "postgresql.custom_conf");
+  }
+
+  @Test
+  void aRepeatedOptionKeepsAllItsValues() throws IOException {
+    var file =
+        Files.readString(Path.of("src/test/resources/good/minimal.yml"))
+            + "  basebackup: [{tablespace-mapping: /a=/b}, {tablespace-mapping: /c=/d}]\n"
+            + "bootstrap: {initdb: [{set: a=1}, {set: b=2}]}\n";
+    var settings = Loading.loaded(SettingsLoader.parse(file)).settings();
+
+    assertThat(settings.postgresql().orElseThrow().basebackup())
+        .containsEntry("tablespace-mapping", List.of("/a=/b", "/c=/d"));
+    assertThat(settings.bootstrap().initdb()).containsExactly("set=a=1", "set=b=2");
   }
 
   @Test

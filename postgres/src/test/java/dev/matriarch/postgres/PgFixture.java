@@ -253,7 +253,7 @@ public final class PgFixture implements AutoCloseable {
 
     public Outcome clone(Node upstream) {
       var source = new BaseBackup.Source(upstream.endpoint(), REPLICATION, name, Optional.empty());
-      var unsynced = new TreeMap<>(Map.of("no-sync", ""));
+      var unsynced = new TreeMap<>(Map.of("no-sync", List.of("")));
       return new BaseBackup(BIN, TestPrograms.TRAITS, OS_USER, dataDir(), home, mark(), unsynced)
           .from(source, watch(upstream.endpoint()));
     }

@@ -266,7 +266,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     try {
       host.walLocation()
           .requireNext()
-          .ifPresent(it -> options.put(PostgresSettings.WALDIR, it.toString()));
+          .ifPresent(it -> options.put(PostgresSettings.WALDIR, List.of(it.toString())));
     } catch (IOException e) {
       return new Outcome.Failed("could not prepare the WAL directory: " + e);
     }

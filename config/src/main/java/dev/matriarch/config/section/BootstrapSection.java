@@ -139,12 +139,12 @@ public final class BootstrapSection {
     var result = new ArrayList<String>();
     section
         .options("initdb")
-        .forEach((option, value) -> {
+        .forEach((option, values) -> {
           if (INITDB_OF_AGENT.contains(option)) {
             findings.warn(
                 "bootstrap.initdb.%s is ignored: the agent sets this option".formatted(option));
           } else {
-            result.add(value.isEmpty() ? option : option + "=" + value);
+            values.forEach(it -> result.add(it.isEmpty() ? option : option + "=" + it));
           }
         });
     return List.copyOf(result);

@@ -47,7 +47,7 @@ public final class PostgresSection {
   private final List<String> pgHba;
   private final List<String> pgIdent;
   private final Optional<Boolean> usePgRewind;
-  private final SortedMap<String, String> basebackup;
+  private final SortedMap<String, List<String>> basebackup;
   private final Duration pgCtlTimeout;
 
   public PostgresSection(Section section, Findings findings) {
@@ -118,8 +118,8 @@ public final class PostgresSection {
     if (dataDir.filter(it -> it.startsWith(walDir) || walDir.startsWith(it)).isPresent()) {
       section.problem("wal_dir", "Specify a directory that is neither in data_dir nor above it.");
     }
-    var option = basebackup.put(PostgresSettings.WALDIR, walDir.toString());
-    if (option != null && !option.equals(walDir.toString())) {
+    var option = basebackup.put(PostgresSettings.WALDIR, List.of(walDir.toString()));
+    if (option != null && !option.getLast().equals(walDir.toString())) {
       section.problem("wal_dir", "basebackup.waldir names another directory. Remove that option.");
     }
   }
@@ -151,17 +151,17 @@ public final class PostgresSection {
     return ManagedParameters.kept(section.pathOf("parameters"), result, findings::warn);
   }
 
-  private static SortedMap<String, String> basebackup(Section section, Findings findings) {
-    var result = new TreeMap<String, String>();
+  private static SortedMap<String, List<String>> basebackup(Section section, Findings findings) {
+    var result = new TreeMap<String, List<String>>();
     section
         .options("basebackup")
-        .forEach((option, value) -> {
+        .forEach((option, values) -> {
           if (PostgresSettings.BASEBACKUP_OF_AGENT.contains(option)) {
             findings.warn(
                 "%s.%s is ignored: the agent sets this option"
                     .formatted(section.pathOf("basebackup"), option));
           } else {
-            result.put(option, value);
+            result.put(option, List.copyOf(values));
           }
         });
     return result;

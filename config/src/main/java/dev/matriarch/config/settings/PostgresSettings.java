@@ -57,7 +57,7 @@ public record PostgresSettings(
     List<String> pgHba,
     List<String> pgIdent,
     Optional<Boolean> usePgRewind,
-    SortedMap<String, String> basebackup,
+    SortedMap<String, List<String>> basebackup,
     Duration pgCtlTimeout) {
   /** The option of initdb and pg_basebackup, which also holds {@code postgresql.wal_dir}. */
   public static final String WALDIR = "waldir";
@@ -87,7 +87,7 @@ public record PostgresSettings(
 
   /** The directory for the WAL of new data. */
   public Optional<Path> walDir() {
-    return Optional.ofNullable(basebackup.get(WALDIR)).map(Path::of);
+    return Optional.ofNullable(basebackup.get(WALDIR)).map(it -> Path.of(it.getLast()));
   }
 
   /** The names of the roles that the cluster itself uses. */

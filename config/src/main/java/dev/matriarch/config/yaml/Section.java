@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -256,9 +257,10 @@ public final class Section {
 
   /**
    * Options of a program, given as {@code key: value} in a list or a section, or as flags in a
-   * list. A flag has an empty value; {@code false} switches it off.
+   * list. A flag has an empty value; {@code false} switches it off. A list may repeat an option,
+   * which then has all its values in order.
    */
-  public Map<String, String> options(String key) {
+  public Map<String, List<String>> options(String key) {
     var allowed =
         "Specify a list of options, such as '- encoding: UTF8', or flags, such as '-"
             + " data-checksums'.";
@@ -413,19 +415,21 @@ public final class Section {
     return Optional.of(List.copyOf(result));
   }
 
-  private static Optional<Map<String, String>> optionsOf(YamlValue value) {
-    var result = new LinkedHashMap<String, String>();
+  private static Optional<Map<String, List<String>>> optionsOf(YamlValue value) {
+    var result = new LinkedHashMap<String, List<String>>();
+    BiConsumer<String, String> add =
+        (name, text) -> result.computeIfAbsent(name, _ -> new ArrayList<>()).add(text);
     var items = value instanceof Sequence(var values, _) ? values : List.of(value);
     for (var item : items) {
       switch (item) {
-        case Scalar(_, var text, _) when value instanceof Sequence -> result.put(text, "");
+        case Scalar(_, var text, _) when value instanceof Sequence -> add.accept(text, "");
         case Mapping(var entries, _) -> {
           for (var entry : entries.entrySet()) {
             switch (entry.getValue()) {
-              case Nothing _ -> result.put(entry.getKey(), "");
-              case Scalar(Boolean on, _, _) when on -> result.put(entry.getKey(), "");
+              case Nothing _ -> add.accept(entry.getKey(), "");
+              case Scalar(Boolean on, _, _) when on -> add.accept(entry.getKey(), "");
               case Scalar(Boolean _, _, _) -> result.remove(entry.getKey());
-              case Scalar(_, var text, _) -> result.put(entry.getKey(), text);
+              case Scalar(_, var text, _) -> add.accept(entry.getKey(), text);
               case Mapping _, Sequence _ -> {
                 return Optional.empty();
               }

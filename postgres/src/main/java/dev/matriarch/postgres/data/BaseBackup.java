@@ -41,7 +41,7 @@ public record BaseBackup(
     Path dataDir,
     Path agentDir,
     RebuildMark mark,
-    SortedMap<String, String> options) {
+    SortedMap<String, List<String>> options) {
   private static final String WHERE = "postgresql.basebackup";
   private static final Set<String> FORBIDDEN =
       Stream.concat(
@@ -63,16 +63,20 @@ public record BaseBackup(
     var given =
         new ProgramOptions(
             options.entrySet().stream()
-                .map(it ->
-                    new Option(
-                        it.getKey(), Optional.of(it.getValue()).filter(text -> !text.isEmpty())))
+                .flatMap(it ->
+                    it.getValue().stream()
+                        .map(value ->
+                            new Option(
+                                it.getKey(), Optional.of(value).filter(text -> !text.isEmpty()))))
                 .toList());
     var problem = given.problem(WHERE, FORBIDDEN).or(this::compressionProblem);
     if (problem.isPresent()) {
       return new Outcome.Failed(problem.get());
     }
     try {
-      var wal = Optional.ofNullable(options.get(PostgresSettings.WALDIR)).map(Path::of);
+      var wal =
+          Optional.ofNullable(options.get(PostgresSettings.WALDIR))
+              .map(it -> Path.of(it.getLast()));
       return switch (NewDataDir.prepare(dataDir, osUser, wal)) {
         case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
         case Preparation.Ready(var directory) -> copy(directory, given, source, watch);
@@ -147,7 +151,7 @@ public record BaseBackup(
 
   /** The copy is unpacked as it arrives, which only the server's compression allows. */
   private Optional<String> compressionProblem() {
-    var compress = options.getOrDefault("compress", "server");
+    var compress = options.getOrDefault("compress", List.of("server")).getLast();
     return compress.startsWith("server")
         ? Optional.empty()
         : Optional.of(

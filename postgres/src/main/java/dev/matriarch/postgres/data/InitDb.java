@@ -50,7 +50,7 @@ public record InitDb(
               .map(Option::parse)
               .filter(it -> it.name().equals(PostgresSettings.WALDIR))
               .flatMap(it -> it.value().stream())
-              .findFirst()
+              .reduce((_, last) -> last)
               .map(Path::of);
       return switch (NewDataDir.prepare(dataDir, osUser, wal)) {
         case Preparation.Refused(var reason) -> new Outcome.Failed(reason);

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -42,12 +43,15 @@ public record ReplicaDirectories(Path dataDir, SortedMap<String, Path> links) {
    * @param options as {@code postgresql.basebackup} has them
    */
   public static ReplicaDirectories ofClone(
-      WalLocation wal, Map<String, String> options, Connection leader)
+      WalLocation wal, Map<String, List<String>> options, Connection leader)
       throws IOException, SQLException {
     var mapped = new HashMap<Path, Path>();
-    var mapping = options.getOrDefault("tablespace-mapping", "").split("(?<!\\\\)=", -1);
-    if (mapping.length == 2) {
-      mapped.put(Path.of(mapping[0].replace("\\=", "=")), Path.of(mapping[1].replace("\\=", "=")));
+    for (var option : options.getOrDefault("tablespace-mapping", List.of())) {
+      var mapping = option.split("(?<!\\\\)=", -1);
+      if (mapping.length == 2) {
+        mapped.put(
+            Path.of(mapping[0].replace("\\=", "=")), Path.of(mapping[1].replace("\\=", "=")));
+      }
     }
     var links = new TreeMap<String, Path>();
     for (var tablespace : Sql.rows(leader, TABLESPACES, Sql::columns)) {

@@ -22,6 +22,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -190,11 +192,40 @@ class BaseBackupTest {
     return "SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'copy'";
   }
 
+  @Test
+  void everyTablespaceMappingApplies() throws Exception {
+    try (var own = new PgFixture()) {
+      var from = own.primary("from");
+      var to = own.node("to");
+      var mappings = new ArrayList<String>();
+      for (var name : List.of("one", "two")) {
+        var location = Files.createDirectory(from.home().resolve(name));
+        PgFixture.own(location);
+        from.execute("CREATE TABLESPACE %s LOCATION '%s'".formatted(name, location));
+        mappings.add(location + "=" + to.home().resolve(name));
+      }
+      var source = new BaseBackup.Source(from.endpoint(), REPLICATION, "to", Optional.empty());
+
+      PgFixture.assertDone(
+          backupWith(to, Map.of("tablespace-mapping", mappings))
+              .from(source, watch(from.endpoint())));
+
+      assertThat(MoveAside.linksIn(to.dataDir()).values())
+          .containsOnly(to.home().resolve("one"), to.home().resolve("two"));
+    }
+  }
+
   private static BaseBackup.Source source(Optional<String> slot) {
     return new BaseBackup.Source(primary.endpoint(), REPLICATION, "copier", slot);
   }
 
   private static BaseBackup backup(Node node, Map<String, String> options) {
+    var lists = new TreeMap<String, List<String>>();
+    options.forEach((name, value) -> lists.put(name, List.of(value)));
+    return backupWith(node, lists);
+  }
+
+  private static BaseBackup backupWith(Node node, Map<String, List<String>> options) {
     return new BaseBackup(
         BIN,
         TestPrograms.TRAITS,

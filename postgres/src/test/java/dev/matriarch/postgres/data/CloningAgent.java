@@ -40,7 +40,7 @@ final class CloningAgent {
     var to = new PgFixture.Node("copy", Path.of(args[0]), 0);
     var server = new Endpoint("127.0.0.1", Integer.parseInt(args[1]));
     var source = new BaseBackup.Source(server, PgFixture.REPLICATION, to.name(), Optional.empty());
-    var slowly = new TreeMap<>(Map.of("max-rate", "32k"));
+    var slowly = new TreeMap<>(Map.of("max-rate", List.of("32k")));
     var backup =
         new BaseBackup(
             BIN, TestPrograms.TRAITS, OS_USER, to.dataDir(), to.home(), to.mark(), slowly);

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The entries of a data directory that are not the cluster's data: settings, certificates, logs,
- * links, and whatever else was put there. pg_rewind would replace them with the leader's, delete
- * them, or fail on them.
+ * and other files that were put there. pg_rewind would replace them with the leader's, delete them,
+ * or fail on them.
  *
  * <p>They wait beside the data directory while it runs. They are only renamed, so each keeps its
  * type, owner and mode, and is whole in one of the two places after a power loss.
@@ -34,9 +34,9 @@ public record OwnFiles(Path dataDir) {
               + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|pgsql_tmp.*"
               + "|matriarch\\.(generation|incarnation|promoted|recovered)");
 
-  /** Extensions also name their directories in this way. */
-  private static final Pattern DATA_DIRECTORY =
-      Pattern.compile("base|global|pg_(?!logs?$)[a-z_]+|lost\\+found");
+  /** Any other directory may have an extension's data, which must be rewound with the rest. */
+  private static final Pattern SETTINGS =
+      Pattern.compile(".*(conf(ig)?(\\.d)?|certs?|certificates|keys|ssl|tls|pki|scripts)");
 
   private static final Pattern LOGS = Pattern.compile("(pg_)?logs?|.*\\.(log|csv)");
 
@@ -47,8 +47,11 @@ public record OwnFiles(Path dataDir) {
 
   /** For an entry of the top directory. */
   boolean isOwn(Path entry) {
-    return !DATA_FILE.matcher(name(entry)).matches()
-        && (!DATA_DIRECTORY.matcher(name(entry)).matches() || Files.isRegularFile(entry));
+    var name = name(entry);
+    // The link pg_wal leads nowhere while its volume is missing.
+    return Files.isDirectory(entry) || name.equals(WalLocation.LINK)
+        ? SETTINGS.matcher(name).matches() || LOGS.matcher(name).matches()
+        : !DATA_FILE.matcher(name).matches();
   }
 
   /** Whether a rewind leaves this entry of the top directory alone. */

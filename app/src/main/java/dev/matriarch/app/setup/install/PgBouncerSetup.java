@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -36,6 +37,10 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
       "systemd/system/" + UNIT + ".d/matriarch-file.conf";
   private static final String DEBIANS_START =
       "ExecStart=/usr/sbin/pgbouncer /etc/pgbouncer/pgbouncer.ini";
+
+  /** An entry in {@code [databases]}, or an included file that may have one and is no agent's. */
+  private static final Pattern OWN_DATABASES =
+      Pattern.compile("(?m)^\\[databases].*\n[^\\[%]|^%include(?!.*/pgbouncer(-logins)?\\.ini$)");
 
   /** The configuration that the service starts with. */
   static Path fileInUse(HostPlan plan) {
@@ -69,7 +74,11 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
       }
       return;
     }
-    if (plan.requireProgram("pgbouncer", "pgbouncer")) {
+    if (!isSetUp && servesOwnDatabases(found)) {
+      plan.leave(
+          "PgBouncer serves your own databases from %s, and their clients would fail with the cluster's configuration. See \"An existing PgBouncer\" in production/pgbouncer.md in the manual, or omit --pgbouncer from init."
+              .formatted(fileInUse(plan)));
+    } else if (plan.requireProgram("pgbouncer", "pgbouncer")) {
       var file = isSetUp ? fileInUse(plan) : fileToSetUp();
       var text =
           isSetUp && !replacesMember
@@ -79,6 +88,17 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
           .ifPresent(
               it -> start(file, isSetUp ? current : HostPlan.textOf(file), it, replacesMember));
     }
+  }
+
+  private boolean servesOwnDatabases(String text) {
+    var entries =
+        text.lines()
+            .map(String::strip)
+            .filter(it -> !it.matches("([;#].*)?"))
+            .collect(Collectors.joining("\n"));
+    return OWN_DATABASES.matcher(entries).find()
+        && (!plan.enabled(UNIT).isEmpty()
+            || HostPlan.ask("systemctl", "is-active", UNIT).isPresent());
   }
 
   private boolean isSetUp(String text) {

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -196,6 +197,22 @@ class HostSetupTest {
 
     assertThat(root.resolve(OWN_INI)).doesNotExist();
     assertThat(root.resolve(INI)).content().contains("/state/pgbouncer.ini\n");
+  }
+
+  @Test
+  void aPgBouncerThatServesTheOperatorsDatabasesIsLeftAlone() {
+    installDebiansUnit();
+    write("etc/systemd/system/multi-user.target.wants/pgbouncer.service", "");
+    for (var own : List.of("shop = dbname=app", "%include /etc/pgbouncer/shop.ini")) {
+      write(INI, "[databases]\r\n; ours\r\n\r\n" + own + "\r\n[pgbouncer]\r\n");
+
+      var plan = install(POOLED);
+
+      assertThat(plan.obstacles().toString()).contains("serves your own databases");
+      assertThat(plan.changes()).noneMatch(it -> it.contains("pgbouncer"));
+    }
+    write(INI, "[databases]\n;shop = dbname=app\n\n[pgbouncer]\nlisten_port = 6432\n");
+    assertThat(install(POOLED).obstacles()).isEmpty();
   }
 
   private void installDebiansUnit() {

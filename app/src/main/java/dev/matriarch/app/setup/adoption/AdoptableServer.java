@@ -7,6 +7,7 @@ import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.postgres.file.PidFile;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** A primary on this host that an agent can take over. */
 public record AdoptableServer(ServerLogin login, RunningServer running, String systemIdentifier) {
@@ -57,9 +58,15 @@ public record AdoptableServer(ServerLogin login, RunningServer running, String s
     }
   }
 
-  /** Changes with the data, and with anything that is carried over. */
-  int checksum() {
-    return List.of(systemIdentifier, running.dataDir(), running.parameters(), running.hba())
+  /**
+   * Changes with the data, and with anything that is carried over.
+   *
+   * @param replaced the parameters that are not
+   */
+  int checksum(List<String> replaced) {
+    var parameters = new TreeMap<>(running.parameters());
+    replaced.forEach(parameters::remove);
+    return List.of(systemIdentifier, running.dataDir(), parameters, running.hba())
         .toString()
         .hashCode();
   }

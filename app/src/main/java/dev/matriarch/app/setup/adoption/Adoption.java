@@ -5,6 +5,7 @@ import dev.matriarch.app.generate.RunningServer;
 import dev.matriarch.app.setup.cluster.ClusterOptions;
 import dev.matriarch.app.setup.cluster.DataOrigin;
 import dev.matriarch.app.setup.folder.Member;
+import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.app.setup.host.HostPlan;
 import dev.matriarch.app.setup.recovery.FromBackupOptions;
 import dev.matriarch.backup.recovery.SelectedRepository;
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 final class Adoption implements DataOrigin {
   private static final Map<String, String> ROLES =
       Map.of("replication", "replicator", "rewind", "rewinder", "pgbouncer", "pgbouncer_lookup");
+  private static final Pattern SYNCHRONOUS_COUNT =
+      Pattern.compile("(?i)\\s*(?:FIRST|ANY)?\\s*(\\d{1,9})\\s*\\(");
 
   private final AdoptableServer server;
   private final Member source;
@@ -43,6 +46,7 @@ final class Adoption implements DataOrigin {
   private final List<String> notes = new ArrayList<>();
   private final Map<String, String> renamedRoles = new TreeMap<>();
   private final Map<String, String> parameters;
+  private final List<String> replaced;
   private final List<String> md5Roles;
   private final DataNeeds needs;
   private final Optional<Path> walDir;
@@ -52,7 +56,13 @@ final class Adoption implements DataOrigin {
     this.source = source;
     this.options = options;
     requireNoConflict(members);
+    requireCommitsToContinue(members);
     parameters = new TreeMap<>(server.running().parameters());
+    dropWhatTheClusterSets();
+    replaced =
+        server.running().parameters().keySet().stream()
+            .filter(it -> !parameters.containsKey(it))
+            .toList();
     adaptParameters(members.size());
     renameRoles();
     md5Roles =
@@ -112,6 +122,29 @@ final class Adoption implements DataOrigin {
             .formatted(String.join(", ", plain)));
   }
 
+  /** {@code install} stops the servers on the other members' hosts, before it changes this one. */
+  private void requireCommitsToContinue(List<Member> members) {
+    var standbys =
+        server
+            .login()
+            .column(
+                "SELECT coalesce(host(client_addr), '') FROM pg_stat_replication WHERE"
+                    + " sync_priority > 0");
+    var stopped =
+        standbys.stream()
+            .filter(address ->
+                members.stream()
+                    .filter(it -> !it.isWitness() && !it.equals(source))
+                    .anyMatch(it -> HostAddresses.resolvesTo(it.host(), address)))
+            .toList();
+    var count = SYNCHRONOUS_COUNT.matcher(server.login().setting("synchronous_standby_names"));
+    var needed = count.lookingAt() ? Integer.parseInt(count.group(1)) : 1;
+    AdoptableServer.require(
+        stopped.isEmpty() || standbys.size() - stopped.size() >= needed,
+        "its commits wait for a standby at %s, and would hang when install stops PostgreSQL there. First make replication asynchronous: ALTER SYSTEM SET synchronous_standby_names = ''; SELECT pg_reload_conf();"
+            .formatted(String.join(", ", stopped)));
+  }
+
   @Override
   public boolean keepsClients() {
     return true;
@@ -135,7 +168,7 @@ final class Adoption implements DataOrigin {
         });
   }
 
-  private void adaptParameters(int members) {
+  private void dropWhatTheClusterSets() {
     drop(
         "synchronous_standby_names|synchronized_standby_slots|recovery_min_apply_delay",
         "the agents manage replication");
@@ -151,6 +184,9 @@ final class Adoption implements DataOrigin {
           "each member has a certificate from the new CA");
       notes.add("Clients on other hosts will need TLS: their host lines become hostssl.");
     }
+  }
+
+  private void adaptParameters(int members) {
     // Defaults that are spelled out would override what the cluster turns on.
     List.of("wal_log_hints", "archive_mode", "ssl").forEach(it -> parameters.remove(it, "off"));
     // A clone takes two of each.
@@ -211,13 +247,14 @@ final class Adoption implements DataOrigin {
             "SELECT DISTINCT name FROM pg_file_settings WHERE error IS NOT NULL AND name IS NOT"
                 + " NULL"));
     note(
-        "These replication clients do not become members, and do not follow a failover: %s.",
+        "These replication clients do not become members, and do not follow a failover: %s. On a"
+            + " member's host, install stops the packaged server.",
         login.column(
             "SELECT concat_ws(' at ', application_name, host(client_addr)) FROM"
                 + " pg_stat_replication"));
     note(
-        "These replication slots stay on this server only: %s. Drop those that fall out of use, and"
-            + " add the others to the setting slots.",
+        "These replication slots are on this server only, and are lost in a rewind: %s. Drop those"
+            + " that fall out of use, and add the others to the setting slots.",
         login.column("SELECT slot_name FROM pg_replication_slots WHERE NOT temporary"));
     note(
         "These commands must work on every member: %s.",
@@ -333,6 +370,11 @@ final class Adoption implements DataOrigin {
   }
 
   @Override
+  public Optional<Member> adopted() {
+    return Optional.of(source);
+  }
+
+  @Override
   public String superuser() {
     return server.login().user();
   }
@@ -352,7 +394,12 @@ final class Adoption implements DataOrigin {
     return Map.of(
         AdoptionFile.NAME,
         new AdoptionFile(
-                source.name(), source.host(), server.login().host(), server.checksum(), needs)
+                source.name(),
+                source.host(),
+                server.login().host(),
+                server.checksum(replaced),
+                replaced,
+                needs)
             .text());
   }
 

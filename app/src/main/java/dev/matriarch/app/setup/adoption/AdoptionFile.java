@@ -1,5 +1,7 @@
 package dev.matriarch.app.setup.adoption;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.client.CliFailure;
@@ -12,6 +14,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -21,9 +24,15 @@ import java.util.Optional;
  * @param member the one whose server is adopted, at {@code host}
  * @param loginHost the socket directory or address at which the superuser has logged in
  * @param checksum see {@link AdoptableServer#checksum}
+ * @param replaced the parameters that the cluster sets itself; version 0.5.0 does not write them
  */
 public record AdoptionFile(
-    String member, String host, String loginHost, int checksum, DataNeeds needs) {
+    String member,
+    String host,
+    String loginHost,
+    int checksum,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> replaced,
+    DataNeeds needs) {
   static final String NAME = "adoption.json";
 
   /**
@@ -82,7 +91,7 @@ public record AdoptionFile(
         "it has other data than \"init --adopt\" found. To replace the host of a running cluster,"
             + " use \"matriarch member replace\".");
     AdoptableServer.require(
-        server.checksum() == checksum,
+        server.checksum(replaced) == checksum,
         "its parameters or pg_hba.conf have changed since \"init --adopt\". Undo the change and"
             + " repeat it later with edit-config, or start again with init.");
     return Optional.of(new ServerHandover(server, settings, plan));

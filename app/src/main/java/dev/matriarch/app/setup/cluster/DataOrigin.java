@@ -8,6 +8,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Where the data of a new cluster comes from, and the configuration that comes with it. The maps
@@ -52,6 +53,11 @@ public interface DataOrigin {
   /** For the member's whole configuration file. */
   default Map<String, ?> local(Member member) {
     return Map.of();
+  }
+
+  /** The member whose server is running on this host. */
+  default Optional<Member> adopted() {
+    return Optional.empty();
   }
 
   default String superuser() {

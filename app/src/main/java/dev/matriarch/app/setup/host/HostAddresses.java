@@ -1,9 +1,11 @@
 package dev.matriarch.app.setup.host;
 
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.config.yaml.ListenAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.util.List;
 import java.util.Map;
 
 /** Tells by this host's addresses whose host it is. */
@@ -19,6 +21,17 @@ public final class HostAddresses {
         }
       }
       return false;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /** Whether a host name or address stands for this literal address. */
+  public static boolean resolvesTo(String host, String address) {
+    try {
+      return ListenAddress.literal(address)
+          .filter(List.of(InetAddress.getAllByName(host))::contains)
+          .isPresent();
     } catch (IOException _) {
       return false;
     }

@@ -57,8 +57,7 @@ record BackupSetup(HostPlan plan, AgentSettings settings) {
     if (!leadsToAgentsFile(file)
         && !HostPlan.textOf(inUse).lines().allMatch(PACKAGED.asMatchPredicate())) {
       plan.leave(
-          ("%s has your own settings, so backup.repository does not apply to this host. Move the"
-                  + " file away, and put additional options into %s.")
+          "%s has your own settings, so backup.repository does not apply to this host. If archive_command or a backup job uses the file, first give them a copy with --config. Then move the file away, and put additional options into %s."
               .formatted(inUse, plan.etc("pgbackrest/conf.d")));
       return;
     }

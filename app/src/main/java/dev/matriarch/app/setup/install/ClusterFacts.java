@@ -66,6 +66,11 @@ record ClusterFacts(
     }
   }
 
+  /** Of a cluster that does not run yet. */
+  static ClusterFacts atBootstrap(AgentSettings settings) {
+    return new ClusterFacts(Map.of(), Optional.empty(), read(settings.bootstrap().dcs()));
+  }
+
   private static Optional<DynamicSettings> read(Map<String, Object> configuration) {
     return Optional.of(DynamicSettingsReader.read(configuration).settings());
   }

@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -113,7 +114,7 @@ public final class InstallCommand implements Callable<Integer> {
     } else if (onlyCertificates) {
       installCertificates(source(), target);
     } else {
-      installMember(source(), target);
+      planMember(source(), target, this::askCluster).run();
     }
     if (plan.obstacles().isEmpty()) {
       return CommandLine.ExitCode.OK;
@@ -128,6 +129,27 @@ public final class InstallCommand implements Callable<Integer> {
     }
     spec.commandLine().getErr().println("warning: " + left);
     return CommandLine.ExitCode.OK;
+  }
+
+  /**
+   * Why the folder of a new cluster could not be installed on this host now. This changes nothing,
+   * and asks no agent.
+   */
+  public static Optional<String> refusal(MemberFolder source) {
+    var command = new InstallCommand();
+    command.folder = Optional.of(source.path());
+    try {
+      var _ =
+          command.planMember(
+              source, new MemberFolder(ETC), (it, _) -> ClusterFacts.atBootstrap(it));
+      return Optional.empty();
+    } catch (CliFailure e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private ClusterFacts askCluster(AgentSettings settings, MemberFolder source) {
+    return ClusterFacts.ask(settings, source.file(CONFIGURATION), plan, spec);
   }
 
   private MemberFolder source() {
@@ -150,7 +172,7 @@ public final class InstallCommand implements Callable<Integer> {
     }
     var settings = settings(PrivateFiles.read(installed.file(CONFIGURATION)), installed);
     var texts = new LinkedHashMap<Path, String>();
-    planHost(settings, installed, installed, texts, false);
+    planHost(settings, installed, installed, texts, false, this::askCluster);
     confirm();
     write(texts, installed);
     changeFiles();
@@ -169,7 +191,8 @@ public final class InstallCommand implements Callable<Integer> {
       MemberFolder source,
       MemberFolder target,
       Map<Path, String> texts,
-      boolean replacesMember) {
+      boolean replacesMember,
+      BiFunction<AgentSettings, MemberFolder, ClusterFacts> facts) {
     // Installed keys may be newer than those of the folder.
     var s3 =
         keys.options()
@@ -196,7 +219,7 @@ public final class InstallCommand implements Callable<Integer> {
     if (isNew) {
       setup.prepareDataDirectory();
     }
-    var cluster = ClusterFacts.ask(settings, source.file(CONFIGURATION), plan, spec);
+    var cluster = facts.apply(settings, source);
     if (folder.isPresent()) {
       // The file names no other member with etcd, and none that was added later.
       requireOwnHost(settings, cluster.hosts());
@@ -244,7 +267,11 @@ public final class InstallCommand implements Callable<Integer> {
     return HostPlan.ask("systemctl", "is-active", unit).isPresent();
   }
 
-  private void installMember(MemberFolder source, MemberFolder target) {
+  /** Makes all checks, and returns the work. */
+  private Runnable planMember(
+      MemberFolder source,
+      MemberFolder target,
+      BiFunction<AgentSettings, MemberFolder, ClusterFacts> facts) {
     var configuration =
         HostLayout.ofThisHost()
             .withDataDirectory(PrivateFiles.read(source.file(CONFIGURATION)), Files::exists);
@@ -288,27 +315,33 @@ public final class InstallCommand implements Callable<Integer> {
             .map(it -> new PackagedService(plan, it))
             .map(it -> handover.isPresent() ? it.detaching() : it.stopping())
             .orElse(List.of());
-    planHost(settings, source, target, texts, earlier.isReplaced());
+    planHost(settings, source, target, texts, earlier.isReplaced(), facts);
     if (handover.isPresent()) {
       AdoptableServer.require(plan.obstacles().isEmpty(), String.join(" ", plan.obstacles()));
     }
-    confirm();
-    if (stopsAgent) {
-      HostPlan.require(List.of("systemctl", "stop", AGENT_UNIT));
-    }
-    write(earlier.setAside(texts), target);
-    // The configuration file comes last, so that an interrupted command repeats these steps.
-    texts.remove(target.file(CONFIGURATION));
-    handover.ifPresent(ServerHandover::moveConfiguration);
-    retirement.forEach(Runnable::run);
-    write(texts, target);
-    changeFiles();
-    write(Map.of(target.file(CONFIGURATION), toInstall), target);
-    say(
-        "Installed %s of cluster %s in %s."
-            .formatted(settings.name(), settings.scope(), target.path()));
-    changeUnits();
-    handover.ifPresent(it -> say(it.nextSteps(start && it.awaitAdoption())));
+    return () -> {
+      confirm();
+      if (stopsAgent) {
+        HostPlan.require(List.of("systemctl", "stop", AGENT_UNIT));
+      }
+      write(earlier.setAside(texts), target);
+      // The configuration file comes last, so that an interrupted command repeats these steps.
+      texts.remove(target.file(CONFIGURATION));
+      handover.ifPresent(ServerHandover::moveConfiguration);
+      retirement.forEach(Runnable::run);
+      write(texts, target);
+      changeFiles();
+      write(Map.of(target.file(CONFIGURATION), toInstall), target);
+      say(
+          "Installed %s of cluster %s in %s."
+              .formatted(settings.name(), settings.scope(), target.path()));
+      changeUnits();
+      handover.ifPresent(it -> say(it.nextSteps(start && it.awaitAdoption())));
+      sayNextSteps(source, target);
+    };
+  }
+
+  private void sayNextSteps(MemberFolder source, MemberFolder target) {
     // The certificate commands find the members by their folders beside the CA.
     if (Files.notExists(new ClusterDirectory(source.path().resolve("..")).caKey())) {
       say("Remove %s, which contains passwords.".formatted(source.path()));

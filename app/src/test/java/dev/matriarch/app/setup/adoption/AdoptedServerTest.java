@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import dev.matriarch.app.generate.Dsn;
 import dev.matriarch.app.generate.ServerConfiguration;
 import dev.matriarch.app.generate.ThisHost;
+import dev.matriarch.app.setup.cluster.ClusterDirectory;
 import dev.matriarch.app.setup.cluster.ClusterOptions;
+import dev.matriarch.app.setup.cluster.NewCluster;
 import dev.matriarch.app.setup.cluster.NewPgBouncer;
 import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.host.HostPlan;
 import dev.matriarch.app.setup.host.PostgresShell;
+import dev.matriarch.app.setup.install.InstallCommand;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -91,8 +94,69 @@ final class AdoptedServerTest {
 
   @AfterEach
   void stopServer() {
-    if (Files.exists(folder.resolve("data/postmaster.pid"))) {
-      shell("pg_ctl stop -D data -m immediate");
+    for (var data : List.of("standby", "data")) {
+      if (Files.exists(folder.resolve(data, "postmaster.pid"))) {
+        shell("pg_ctl stop -m immediate -D " + data);
+      }
+    }
+  }
+
+  @Test
+  void aSynchronousStandbyOnAMembersHostIsRefusedAndMayBeReleasedAfterInit() {
+    shell(
+        """
+        printf '%s\\n' 'wal_level = replica' 'max_wal_senders = 10' "synchronous_standby_names = '*'" >etc/15/main/conf.d/app.conf
+        sed -i '1i host replication all 127.0.0.1/32 trust' etc/15/main/pg_hba.conf
+        pg_ctl stop -D data; pg_ctl start -D etc/15/main -l log
+        pg_basebackup -h 127.0.0.1 -p $3 -D standby -R -c fast --no-sync
+        echo "listen_addresses = ''" >standby/postgresql.conf; cp etc/15/main/pg_*.conf etc/15/main/users standby
+        pg_ctl start -D standby -l standby.log -o "-k $1/standby"
+        psql -X -h $1 -p $3 -c 'CREATE ROLE confirmed'
+        """);
+    var source = new Member("one", "127.0.0.2", false);
+    var members = List.of(source, new Member("two", "localhost", false));
+    var options = CommandLine.populateCommand(new ClusterOptions());
+    assertThatThrownBy(() -> new Adoption(AdoptableServer.of(login("")), source, members, options))
+        .hasMessageContainingAll("standby at 127.0.0.1", "synchronous_standby_names = ''");
+
+    var adoption = adoption();
+    var settings = settings(adoption, MEMBERS.getFirst());
+    var file = file(adoption, settings);
+    shell(
+        """
+        sed -i /synchronous/d etc/15/main/conf.d/app.conf
+        pg_ctl stop -D data; pg_ctl start -D etc/15/main -l log
+        """);
+    assertThat(file.prepare(plan, settings)).isPresent();
+  }
+
+  @Test
+  void theFileOfAnEarlierVersionIsAccepted() {
+    var adoption = adoption();
+    var settings = settings(adoption, MEMBERS.getFirst());
+    var file = file(adoption, settings);
+    shell("grep -q '\"replaced\"' adoption.json; sed -i '/\"replaced\"/d' adoption.json");
+
+    assertThat(AdoptionFile.in(new MemberFolder(folder), settings)).contains(file);
+  }
+
+  @Test
+  void whatInstallWouldRefuseIsKnownWhenInitHasWrittenTheFolder() {
+    shell("chmod a-w etc/15/main");
+    var options = CommandLine.populateCommand(new ClusterOptions());
+    var adoption = adoption();
+    var written = new ClusterDirectory(folder.resolve("main"));
+    System.setProperty("matriarch.home", "../deploy/src/main/dist");
+    try {
+      var alone = List.of(MEMBERS.getFirst());
+      written.create(new NewCluster("main", alone, List.of(), options, adoption), alone, options);
+
+      assertThat(
+              InstallCommand.refusal(written.folder(adoption.adopted().orElseThrow()))
+                  .orElseThrow())
+          .contains("cannot write to " + folder.resolve("etc/15/main"));
+    } finally {
+      System.clearProperty("matriarch.home");
     }
   }
 
@@ -213,7 +277,7 @@ final class AdoptedServerTest {
     new AdoptedConf(folder.resolve("data")).retireStub(folder.resolve("etc"));
     assertThat(main).doesNotExist();
     shell("pg_ctl stop -D data; pg_ctl start -D data -l log");
-    assertThat(AdoptableServer.of(login).checksum()).isEqualTo(before.checksum());
+    assertThat(AdoptableServer.of(login).checksum(List.of())).isEqualTo(before.checksum(List.of()));
     assertThat(AdoptableServer.of(login).running().ident()).containsExactly("staff root app");
   }
 

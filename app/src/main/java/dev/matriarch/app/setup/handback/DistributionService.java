@@ -2,10 +2,14 @@ package dev.matriarch.app.setup.handback;
 
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.setup.folder.PrivateFiles;
+import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.app.setup.host.HostLayout;
 import dev.matriarch.app.setup.host.HostPlan;
 import dev.matriarch.app.setup.host.PostgresShell;
 import dev.matriarch.postgres.conf.ConfLocation;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,6 +35,9 @@ sealed interface DistributionService {
 
   /** Adds a step that fails if the service's own programs could not read this file. */
   void check(HostPlan plan, Path configuration);
+
+  /** The units of other servers that are running on the port, as far as the packages know them. */
+  List<String> runningRivals();
 
   /** Adds the steps that make this the only server on its port at boot. They can be repeated. */
   void register(HostPlan plan);
@@ -91,6 +98,35 @@ sealed interface DistributionService {
   }
 
   /**
+   * Checks that the stopped server could start on its port.
+   *
+   * @param listenAddresses as in {@code postgresql.conf}
+   * @throws CliFailure if another process has the port
+   */
+  default void requireFreePort(String listenAddresses, int port) {
+    // Even on other addresses, a rival has the Unix socket.
+    var rivals = runningRivals();
+    if (!rivals.isEmpty()) {
+      throw new CliFailure(
+          "another PostgreSQL server is running on port %d. Run `systemctl stop %s` first."
+              .formatted(port, String.join(" ", rivals)));
+    }
+    for (var host : listenAddresses.split(",", -1)) {
+      try (var socket = new ServerSocket()) {
+        socket.bind(
+            host.equals("*") ? new InetSocketAddress(port) : new InetSocketAddress(host, port));
+      } catch (IOException e) {
+        // PostgreSQL also starts without an address that the host lacks, such as the virtual IP.
+        if (host.matches("\\*|0\\.0\\.0\\.0|::") || HostAddresses.include(host)) {
+          throw new CliFailure(
+              "could not bind to port %d of %s: %s. Stop the process that `ss -ltnp` shows for it."
+                  .formatted(port, host, e.getMessage()));
+        }
+      }
+    }
+  }
+
+  /**
    * A cluster of postgresql-common.
    *
    * @param rivals its other clusters on the same port
@@ -99,14 +135,14 @@ sealed interface DistributionService {
   record Debian(Path etc, int major, String name, Path dataDir, List<Listed> rivals, int freePort)
       implements DistributionService {
     private static final Pattern ROW =
-        Pattern.compile("(?m)^([\\d.]+) +(\\S+) +(\\d+) +\\S+ +\\S+ +(.*)$");
+        Pattern.compile("(?m)^([\\d.]+) +(\\S+) +(\\d+) +(\\S+) +\\S+ +(.*)$");
 
     /**
      * A row of {@code pg_lsclusters}.
      *
      * @param paths the data directory and the log file
      */
-    record Listed(String version, String name, int port, String paths) {
+    record Listed(String version, String name, int port, String status, String paths) {
       boolean has(Path dataDir) {
         return paths.startsWith(dataDir + " ");
       }
@@ -117,7 +153,12 @@ sealed interface DistributionService {
           ROW.matcher(listing)
               .results()
               .map(it ->
-                  new Listed(it.group(1), it.group(2), Integer.parseInt(it.group(3)), it.group(4)))
+                  new Listed(
+                      it.group(1),
+                      it.group(2),
+                      Integer.parseInt(it.group(3)),
+                      it.group(4),
+                      it.group(5)))
               .toList();
       var ofVersion = all.stream().filter(it -> it.version().equals("" + major)).toList();
       // systemd would read a hyphen in the name as a slash.
@@ -175,6 +216,14 @@ sealed interface DistributionService {
     }
 
     @Override
+    public List<String> runningRivals() {
+      return rivals.stream()
+          .filter(it -> it.status().startsWith("online"))
+          .map(it -> "postgresql@%s-%s".formatted(it.version(), it.name()))
+          .toList();
+    }
+
+    @Override
     public void register(HostPlan plan) {
       var port = freePort;
       for (var rival : rivals) {
@@ -210,6 +259,11 @@ sealed interface DistributionService {
     @Override
     public void check(HostPlan plan, Path configuration) {
       // Only PostgreSQL reads the file.
+    }
+
+    @Override
+    public List<String> runningRivals() {
+      return List.of();
     }
 
     @Override

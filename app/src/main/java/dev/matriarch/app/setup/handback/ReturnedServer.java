@@ -91,6 +91,9 @@ final class ReturnedServer {
       var shown = HostPlan.ask("systemctl", "show", "--property=LoadState,MainPID", unit);
       DistributionService.requireFree(unit, shown.orElse(""), ownPid);
     }
+    if (ownPid.isEmpty()) {
+      service.requireFreePort(postgres.listenAddresses(), postgres.port());
+    }
     plan.announce(
         "%s runs the data in %s as %s on port %d, also at boot."
             .formatted(service.unit(), dataDir, role(), postgres.port()));

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.app.setup.host.HostPlan;
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -51,6 +54,23 @@ class DistributionServiceTest {
     assertThatThrownBy(
             () -> DistributionService.requireFree(unit, "LoadState=masked", Optional.empty()))
         .hasMessageContaining("systemctl unmask " + unit);
+  }
+
+  @Test
+  void aPortThatIsInUseIsRefused() throws IOException {
+    var data = Path.of("/srv/data");
+    var debian =
+        DistributionService.Debian.of(
+            data, CLUSTERS.replace("down", "online"), data, 17, "main", 5432);
+    assertThatThrownBy(() -> debian.requireFreePort("127.0.0.1", 5432))
+        .hasMessageContaining("`systemctl stop postgresql@15-main`");
+
+    var redHat = new DistributionService.RedHat("postgresql.service", data, data);
+    try (var other = new ServerSocket(FreePorts.next(), 1, InetAddress.getLoopbackAddress())) {
+      redHat.requireFreePort("192.0.2.1,127.0.0.2", other.getLocalPort());
+      assertThatThrownBy(() -> redHat.requireFreePort("*", other.getLocalPort()))
+          .hasMessageContaining("could not bind to port");
+    }
   }
 
   @Test

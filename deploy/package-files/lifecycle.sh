@@ -132,8 +132,10 @@ remove_package() {
   expect 'PostgreSQL is stopped' is_shut_down "$1"
   expect 'the configuration stays after remove' on "$1" test -e "$file"
   if [[ $format == deb ]]; then
+    on "$1" touch /etc/matriarch/backup-key.conf
     expect 'purge succeeds' on "$1" "${installer[@]}" purge matriarch
-    paths+=(/etc/matriarch /etc/needrestart/conf.d/matriarch.conf /var/cache/matriarch)
+    expect 'only the backup key stays' same "$(on "$1" ls -A /etc/matriarch)" backup-key.conf
+    paths+=(/etc/needrestart/conf.d/matriarch.conf /var/cache/matriarch)
   fi
   for path in "${paths[@]}"; do expect "$path is removed" not on "$1" stat "$path"; done
   expect 'the data stays' on "$1" test -e "$data/PG_VERSION" -a -e /var/lib/matriarch/voter.json

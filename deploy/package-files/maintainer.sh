@@ -15,12 +15,27 @@ agents() {
 
 reload_units() { [ ! -d /run/systemd/system ] || systemctl daemon-reload || true; }
 
+# Prints the units that start at boot but are not running, as after a removal of the package.
+stopped_units() {
+  [ -d /run/systemd/system ] || return 0
+  for link in /etc/systemd/system/*.target.wants/matriarch*; do
+    unit=${link##*/}
+    if [ -L "$link" ] && systemctl --quiet is-enabled "$unit" && ! systemctl --quiet is-active "$unit"; then printf ' %s' "$unit"; fi
+  done
+}
+
 # after_installation PREVIOUS: the argument names the previous version, and is empty if there was none.
 after_installation() {
   reload_units
-  if [ -z "$1" ]; then
+  stopped=$(stopped_units)
+  if [ -n "$stopped" ]; then
+    echo "matriarch: some enabled services are not running. To start them: systemctl start$stopped"
+  elif [ -z "$1" ] && [ -e /etc/matriarch/matriarch.yml ]; then
+    echo 'matriarch: this host already has a member. To enable and start its services: matriarch install --start'
+  elif [ -z "$1" ]; then
     echo 'matriarch: nothing is running yet. For a new cluster run "matriarch init" once, with --adopt if your server has data; see /usr/share/doc/matriarch/getting-started/tutorial.md'
-  elif [ -n "$(agents)" ]; then
+  fi
+  if [ -n "$1" ] && [ -n "$(agents)" ]; then
     echo "matriarch: PostgreSQL keeps running, and these agents still run $1:"
     agents
     echo 'When all members are upgraded, run this on one of them; PostgreSQL keeps running: matriarch restart-agent'

@@ -163,24 +163,35 @@ stored_configurations() { s3 GET 'bucket?max-keys=10000' | grep -oP '\.matriarch
 has_stored_other() { [[ $(stored_configurations) != "$1" ]]; }
 is_archived() { on node1 test ! -e "/var/lib/postgresql/$major/main/pg_wal/archive_status/$1.ready"; }
 
+# back_out_step HOST NUMBER: the commands of this step of the manual.
+back_out_step() {
+  local lines line
+  mapfile -t lines < <(sed -n "/^## Backing out/,/^## / { /^$2\. /,/^[0-9]/ s/^   \([a-z]\)/\1/p }" "$files/../../docs/migration/from-postgresql.md")
+  ((${#lines[@]} > 0)) || die "step $2 of backing out has no commands"
+  for line in "${lines[@]}"; do type_on "$1" "${line//\/15\//\/$major\/}"; done
+}
+
 # The repository is out of reach meanwhile, so that it keeps the state of the cluster.
 back_out() {
-  local node line started
+  local node started
   step 'backing out of the adoption'
   for node in "${nodes[@]}"; do sed -i "/$s3_host/d" "$work/$node/root/etc/hosts"; done
   connect_to_server
   started=$(sql 'SELECT pg_postmaster_start_time()')
   type_on node1 'matriarch edit-config -s synchronous_mode=false'
   type_on node1 'matriarch pause --wait'
-  for node in "${nodes[@]}"; do type_on "$node" 'systemctl disable --now matriarch'; done
-  sed -n '/^## Backing out/,/^4/ s/^   \([a-z]\)/\1/p' "$files/../../docs/migration/from-postgresql.md" | sed "s|/15/|/$major/|" >"$work/backing-out"
-  while read -r line; do type_on node1 "$line"; done <"$work/backing-out"
+  for node in "${nodes[@]}"; do back_out_step "$node" 2; done
+  back_out_step node1 3
   for node in node2 node3; do kill_host "$node"; done
   expect_no_lost_row
   expect 'the server has kept running' same "$started" "$(sql 'SELECT pg_postmaster_start_time()')"
   # A clean shutdown would wait for the repository.
   type_on node1 "runuser -u postgres -- $pg_bin/pg_ctl stop -m immediate -D /var/lib/postgresql/$major/main"
-  type_on node1 'systemctl restart postgresql'
+  back_out_step node1 6
+  back_out_step node1 7
+  type_on node1 "systemctl restart postgresql@$major-main"
+  expect 'PgBouncer runs with its own file' grep /etc/pgbouncer/pgbouncer.ini <(on node1 pgrep -ax pgbouncer)
+  expect "pgBackRest has none of the cluster's files" same "$(on node1 find /etc/pgbackrest -type l)" ''
   expect_no_lost_row
   expect "Debian's service runs the server" on node1 systemctl is-active "postgresql@$major-main"
   expect 'the application has its original settings' diff "$work/original-settings" <(application_settings)

@@ -14,7 +14,6 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.server.Progress;
-import dev.matriarch.protocol.sync.SyncMode;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,19 +88,10 @@ public final class RebuildRules {
     return wait.timeline() == node.timeline() && !hasRejoined;
   }
 
-  /**
-   * With etcd in mode {@code on}, a winner may list itself alone for Patroni's sake, although this
-   * member has the only other copy of earlier commits.
-   */
+  /** While the leader is alone in the set, any member may have the only other copy of a commit. */
   private static boolean isCountedOn(NodeState node) {
-    var set = node.syncSet();
-    if (node.holdsLease() || set.isEmpty()) {
-      return false;
-    }
-    return set.get().copies() > 1
-        ? set.get().names(node.self())
-        : node.dynamic().synchronous().mode() == SyncMode.PRIORITY
-            && node.record().orElseThrow().usesEtcd();
+    return !node.holdsLease()
+        && node.syncSet().filter(it -> it.copies() == 1 || it.names(node.self())).isPresent();
   }
 
   /** The reachable standbys that could take this member's place in the set. */
@@ -127,7 +117,10 @@ public final class RebuildRules {
    */
   private static SortedSet<NodeId> awaited(NodeState node, List<MemberStatus> standbys) {
     var awaited = new TreeSet<NodeId>();
-    standbys.forEach(it -> awaited.add(it.node()));
+    // A member that waits for this one cannot replace it.
+    standbys.stream()
+        .filter(it -> it.awaitsRebuild().isEmpty() || it.node().compareTo(node.self()) < 0)
+        .forEach(it -> awaited.add(it.node()));
     for (var voter : node.record().orElseThrow().voters().stores().keySet()) {
       if (isOtherStandby(node, voter) && node.members().of(voter).isEmpty()) {
         awaited.add(voter);

@@ -100,6 +100,17 @@ class RebuildRulesTest {
   }
 
   @Test
+  void theStandbysOfALeaderThatIsAloneInTheSetAreNotAllRewoundAtOnce() {
+    var alone = new SyncSet(Set.of(new Incarnation(B, 1)), 1);
+    var rewind = new Rebuilding(true, B, "it has diverged", Rebuilding.Amount.UNKNOWN);
+    var other = new StatusBuilder(C).postgres(ADDRESS).rebuilding(Optional.of(rewind)).build();
+
+    diverge(Rejoin.REWIND, Samples.quorumRecord(B, alone), other);
+
+    assertThat(node.state.work().isIdle()).isTrue();
+  }
+
+  @Test
   void anEmptyDataDirectoryIsClonedAtOnce() {
     node.members(LEADER, replaying(0));
     node.lease(new LeaseView.Theirs(B, record(A, B, C)));
@@ -156,7 +167,7 @@ class RebuildRulesTest {
 
   @Test
   void ofTwoWaitingMembersTheFirstByNameBegins() {
-    assertThat(secondsUntilRewind(_ -> waiting(C))).isEqualTo(STALL_SECONDS);
+    assertThat(secondsUntilRewind(_ -> waiting(C))).isZero();
   }
 
   @Test

@@ -125,7 +125,7 @@ class ClusterStopTest {
     stop(leader);
     leader.crash();
     if (isUnreadable) {
-      Files.setAttribute(leader.dataDir(), "unix:uid", 0);
+      Files.write(leader.dataDir().resolve("global/pg_control"), new byte[0]);
     } else {
       var wal = leader.dataDir().resolve("pg_wal");
       Files.move(wal, leader.dataDir().resolveSibling("unmounted"));

@@ -10,6 +10,7 @@ import java.util.Optional;
 /** The directory {@code pg_wal}. */
 public final class WalDirectory {
   private static final long SEGMENT_BYTES_BY_DEFAULT = 16L << 20;
+  private static final long SEGMENT_BYTES_MIN = 1L << 20;
   private static final int NAME_LENGTH = 24;
 
   private WalDirectory() {}
@@ -27,7 +28,11 @@ public final class WalDirectory {
   private static long segmentBytes(Path wal) throws IOException {
     try (var files = Files.newDirectoryStream(wal, WalDirectory::isSegment)) {
       for (var file : files) {
-        return Files.size(file);
+        // A segment can be cut short, as by a full disk or a faulty file system.
+        var bytes = Files.size(file);
+        if (bytes >= SEGMENT_BYTES_MIN && Long.bitCount(bytes) == 1) {
+          return bytes;
+        }
       }
     }
     return SEGMENT_BYTES_BY_DEFAULT;

@@ -186,6 +186,8 @@ public final class StallRules {
     }
     return node.receivesOnlyFromArchive()
         ? "Check the WAL archive and restore_command"
-        : "Check the logs of its PostgreSQL and its agent";
+        : "Check the logs of its PostgreSQL and its agent. If its data or WAL is damaged, run:"
+            + " matriarch reinit "
+            + node.self();
   }
 }

@@ -14,6 +14,10 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.backup.BackupReport;
+import dev.matriarch.replacement.DataLayout;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -75,8 +79,7 @@ public record ServerRequests(
     var isCopying = self.rebuilding().filter(it -> !it.rewinds()).isPresent();
     Precheck.begin(
         "copy-space",
-        () ->
-            isCopying ? Optional.<CloneSpace>empty() : CloneSpace.of(host.orElseThrow().dataDir()),
+        () -> isCopying ? Optional.<CloneSpace>empty() : beforeCopy(host.orElseThrow().dataDir()),
         space -> copy(request, space, replyTo));
   }
 
@@ -92,6 +95,16 @@ public record ServerRequests(
     }
     var details = Optional.of("the data directory is overwritten with the last good backup");
     rebuilder.begin(NodeTask.REBUILD_IN_PLACE, request.force(), started(request, details), replyTo);
+  }
+
+  /** Data that cannot be moved aside leaves no space for the copy either. */
+  private static Optional<CloneSpace> beforeCopy(Path dataDir) throws IOException {
+    var space = CloneSpace.of(dataDir);
+    var obstacle =
+        space.isEmpty()
+            ? Optional.<String>empty()
+            : DataLayout.obstacle(dataDir, Files::isWritable);
+    return space.map(it -> new CloneSpace(it.dataDir(), it.keptBytes(), obstacle.or(it::shortage)));
   }
 
   private void copy(

@@ -11,6 +11,7 @@ import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.replacement.DataLayout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -65,6 +66,7 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
         .ifPresent(it -> {
           findings.add(data(it.dataDir()));
           findings.addAll(inaccessible(it.dataDir(), account));
+          findings.addAll(layout(it.dataDir(), account));
           it.walDir().ifPresent(wal -> findings.addAll(wal(wal, it.dataDir())));
           findings.addAll(movedAside(it.dataDir()));
           findings.addAll(dumps(it.dataDir()));
@@ -136,6 +138,28 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
           "could not read postgresql.data_dir: " + FileFailure.withFile(e),
           "Run the command as root or as the agent's user.");
     }
+  }
+
+  /** Places of the data and the tablespaces that keep a clone or a backup from working. */
+  static List<Finding> layout(Path dataDir, AgentUser account) {
+    var findings = new ArrayList<Finding>();
+    try (var tablespaces = Files.list(dataDir.resolve("pg_tblspc"))) {
+      for (var link : tablespaces.filter(Files::isSymbolicLink).sorted().toList()) {
+        if (link.toRealPath().startsWith(dataDir.toRealPath())) {
+          findings.add(
+              DIRECTORIES.warning(
+                  "the tablespace %s is inside the data directory, which makes backups and clones fail"
+                      .formatted(link.toRealPath()),
+                  "Move its tables to a tablespace outside, and drop it."));
+        }
+      }
+      DataLayout.obstacle(dataDir, account::canWrite)
+          .ifPresent(
+              it -> findings.add(DIRECTORIES.warning("this member cannot be reinitialized", it)));
+    } catch (IOException _) {
+      // There is no data yet, or the check of the data directory reports the cause.
+    }
+    return findings;
   }
 
   static List<Finding> inaccessible(Path dataDir, AgentUser account) {

@@ -88,6 +88,16 @@ final class ChecksTest {
   }
 
   @Test
+  void aTablespaceInsideTheDataDirectoryIsReported() throws IOException {
+    write("data/fast/PG_17_202406281/5/16401", "");
+    var links = Files.createDirectory(folder.resolve("data/pg_tblspc"));
+    Files.createSymbolicLink(links.resolve("16400"), folder.resolve("data/fast"));
+
+    assertThat(texts(DirectoryChecks.layout(folder.resolve("data"), AgentUser.OWN), Status.WARNING))
+        .satisfiesExactly(it -> assertThat(it).contains("data/fast is inside the data directory"));
+  }
+
+  @Test
   void theCopyOfARestoreIsNotCalledOldData() throws IOException {
     write("data.20270314T020000.restore/PG_VERSION", "17");
     write("data.20270314T030000.replaced/PG_VERSION", "17");

@@ -215,8 +215,7 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
     }
     var rest = stuck.isEmpty() ? "" : "; these keep their new names: " + stuck;
     return new Outcome.Failed(
-        ("could not move %s aside: %s%s. If it is a mount point, use a subdirectory as the data"
-                + " directory, or move its contents away manually.")
+        "could not move %s aside: %s%s. Run `matriarch doctor`, or move its contents away manually."
             .formatted(dataDir, cause, rest));
   }
 

@@ -49,7 +49,7 @@ public record OwnFiles(Path dataDir) {
   boolean isOwn(Path entry) {
     var name = name(entry);
     // The link pg_wal leads nowhere while its volume is missing.
-    return Files.isDirectory(entry) || name.equals(WalLocation.LINK)
+    return (Files.isDirectory(entry) || name.equals(WalLocation.LINK))
         ? SETTINGS.matcher(name).matches() || LOGS.matcher(name).matches()
         : !DATA_FILE.matcher(name).matches();
   }

@@ -25,7 +25,7 @@ record StartFallback(PostgresHost host) {
       """
       SELECT s.name, coalesce(f.setting, current_setting(s.name)), s.source
       FROM pg_settings s LEFT JOIN pg_file_settings f ON f.name = s.name AND f.applied
-      WHERE s.name IN ('shared_preload_libraries', 'shared_buffers')
+      WHERE s.name IN ('shared_preload_libraries', 'shared_buffers', 'huge_pages')
       """;
 
   /**

@@ -87,6 +87,15 @@ class StartCheckTest {
   }
 
   @Test
+  void hugePagesThatTheHostLacksAreRefused() throws Exception {
+    var hasNone = Files.readAllLines(Path.of("/proc/sys/vm/nr_hugepages")).contains("0");
+
+    assertThat(check.ofChange(host.dynamic(), with("huge_pages", "off"))).isEmpty();
+    assertThat(check.ofChange(host.dynamic(), with("huge_pages", "on")))
+        .matches(it -> !hasNone || it.orElseThrow().contains("MB of huge pages"));
+  }
+
+  @Test
   void moreSharedMemoryThanTheHostHasIsRefused() throws Exception {
     var overcommits = Files.readAllLines(Path.of("/proc/sys/vm/overcommit_memory")).contains("1");
 

@@ -97,22 +97,50 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
   private Optional<String> run(Path directory, Map<String, String> commandLine) {
     var options = new TreeMap<>(commandLine);
     options.putAll(ParameterTrial.PLAIN_MESSAGES);
-    options.putAll(HALTING);
     options.put("data_directory", directory.toString());
-    var argv = new ArrayList<>(List.of(binaries.program("postgres"), "-D", directory.toString()));
-    options.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
+    var halting = new TreeMap<>(options);
+    halting.putAll(HALTING);
     var debug = new DebugLines();
-    if (!(PgCommand.of(user.switchTo(), argv).run(TIMEOUT, debug)
+    if (!(postgres(directory, halting).run(TIMEOUT, debug)
         instanceof PgCommand.Result.Exited(_, _, var output))) {
       return Optional.empty();
     }
     return debug.memory.isPresent() || output.contains(HALTED)
-        ? debug.memory.flatMap(it -> tooLarge(it, ContainerLimits.OWN))
+        ? debug.memory.flatMap(it ->
+            tooLarge(it, ContainerLimits.OWN).or(() -> lacksHugePages(it, directory, options)))
         : Optional.of(
             output
                 .lines()
                 .filter(it -> !it.endsWith("database system is shut down"))
                 .collect(Collectors.joining(" | ")));
+  }
+
+  private PgCommand postgres(Path directory, Map<String, String> options, String... arguments) {
+    var argv = new ArrayList<>(List.of(binaries.program("postgres")));
+    argv.addAll(List.of(arguments));
+    argv.addAll(List.of("-D", directory.toString()));
+    options.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
+    return PgCommand.of(user.switchTo(), argv);
+  }
+
+  /** Compares with the whole pool, because the running server frees its pages at the restart. */
+  private Optional<String> lacksHugePages(long bytes, Path directory, Map<String, String> options) {
+    try {
+      var pool = hostKilobytes("Hugetlb");
+      if (bytes / 1024 <= pool
+          || !Files.readAllLines(Path.of("/proc/sys/vm/nr_overcommit_hugepages")).contains("0")) {
+        return Optional.empty();
+      }
+      return postgres(directory, options, "-C", "huge_pages").run(TIMEOUT)
+                  instanceof PgCommand.Result.Exited(_, var value, _)
+              && value.strip().equals("on")
+          ? Optional.of(
+              "it needs %d MB of huge pages, and the host has %d MB. Raise vm.nr_hugepages, or set huge_pages to try."
+                  .formatted(Math.ceilDiv(bytes, 1 << 20), pool >> 10))
+          : Optional.empty();
+    } catch (IOException _) {
+      return Optional.empty();
+    }
   }
 
   /** Linux refuses a mapping larger than RAM and swap, unless it is set to overcommit always. */

@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -8,6 +9,7 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.testkit.ClusterView;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
@@ -19,6 +21,45 @@ class DelayedReplicaTest {
   private static final String DELAYED =
       "  parameters:\n    recovery_min_apply_delay: 1h\n    unix_socket_directories";
   private static final String ROWS = "SELECT count(*) FROM precious";
+
+  @Test
+  void aManualFailoverIsRefusedUntilItCanFetchWhatOnlyTheDelayedReplicaHas() {
+    try (var cluster = TestCluster.inQuorumMode("delayed-forced", 3)) {
+      cluster.startAll();
+      var old = cluster.awaitHealthy();
+      var next = cluster.others(old).getFirst();
+      var delayed = cluster.others(old).getLast();
+      delayed.edit(PARAMETERS, DELAYED);
+      delayed.hangUp();
+      await(
+          cluster,
+          "a set without it",
+          () -> cluster.withRole(old, "quorum_standby").equals(List.of(next)));
+      next.stop(TestCluster.TIMEOUT);
+      old.execute("CREATE TABLE precious AS SELECT generate_series(1, 10)");
+      var end = old.query("SELECT pg_current_wal_lsn()").getFirst();
+      await(
+          cluster,
+          "the WAL",
+          () ->
+              delayed
+                  .query("SELECT pg_last_wal_receive_lsn() >= '%s'".formatted(end))
+                  .contains("t"));
+      old.crash();
+      next.start();
+      await(cluster, "the standby", () -> next.tryQuery("SELECT 1").isPresent());
+      await(cluster, "no leader", () -> next.operate("list").contains("no_leader"));
+
+      assertThatThrownBy(() -> next.operate("failover", "--force", "--candidate", next.name()))
+          .hasMessageContaining("Give %s the tag sync_priority: 1".formatted(delayed.name()));
+      delayed.setTags(Map.of("sync_priority", "1"));
+      delayed.hangUp();
+      await(cluster, "the tag", () -> next.operate("list").contains("sync_priority"));
+      next.operate("failover", "--force", "--candidate", next.name());
+
+      assertThat(next.query(ROWS)).containsExactly("10");
+    }
+  }
 
   /** The delayed replica's vote is needed for the majority. */
   @Test

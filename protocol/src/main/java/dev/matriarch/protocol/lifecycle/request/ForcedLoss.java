@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.request;
 
+import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -16,18 +17,50 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Tells the operator which WAL a forced failover would leave behind, or has left. */
 final class ForcedLoss {
   private ForcedLoss() {}
 
-  /**
-   * Refuses a failover that is to fetch WAL while a pause keeps a member's server down: the
-   * election could neither learn that member's position nor fetch from it. A stopped cluster starts
-   * its servers for an election.
-   */
+  /** Refuses a failover that is to fetch WAL, if the election cannot fetch from some member. */
   static Optional<OperatorAnswer> refusal(NodeState candidate, SwitchoverRequest request) {
-    if (request.skipsFetch() || !candidate.isPaused() || candidate.isClusterStopped()) {
+    return request.skipsFetch()
+        ? Optional.empty()
+        : keptDown(candidate).or(() -> passiveAhead(candidate));
+  }
+
+  /** A passive standby is not fenced, so the election does not learn its position. */
+  private static Optional<OperatorAnswer> passiveAhead(NodeState candidate) {
+    var own = candidate.reported().local().flatMap(LocalPostgres::position);
+    var fetched =
+        Stream.concat(
+                own.stream(),
+                Stream.concat(
+                        holders(candidate).stream(),
+                        candidate.members().of(candidate.self()).stream())
+                    .filter(it -> !it.tags().isPassive())
+                    .flatMap(it -> position(candidate, it).stream()))
+            .max(Comparator.naturalOrder());
+    return fetched
+        .flatMap(end ->
+            holders(candidate).stream()
+                .filter(it -> it.tags().isPassive())
+                .filter(
+                    it -> position(candidate, it).filter(has -> has.compareTo(end) > 0).isPresent())
+                .findFirst())
+        .map(it ->
+            OperatorAnswer.notPossible(
+                "failover is not possible: %1$s has WAL that the other members lack, but a delayed or archive-only replica takes no part in an election. Give %1$s the tag sync_priority: 1, and reload it. To give up that WAL instead, add --no-fetch."
+                    .formatted(it.node())));
+  }
+
+  /**
+   * A pause keeps a member's server down, so the election could neither learn its position nor
+   * fetch from it. A stopped cluster starts its servers for an election.
+   */
+  private static Optional<OperatorAnswer> keptDown(NodeState candidate) {
+    if (!candidate.isPaused() || candidate.isClusterStopped()) {
       return Optional.empty();
     }
     return holders(candidate).stream()

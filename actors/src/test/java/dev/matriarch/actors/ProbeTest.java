@@ -22,6 +22,7 @@ import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.sync.StandbyNames;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -103,6 +104,24 @@ class ProbeTest {
     Files.delete(host.dataDir().resolve("global/pg_control"));
     assertThat(look())
         .isInstanceOfSatisfying(Seen.Unusable.class, it -> assertThat(it.mayRun()).isFalse());
+  }
+
+  @Test
+  void dataWhoseTablespaceIsNotMountedIsUnusable() throws Exception {
+    var deadline = HostClock.bootMillis() + 600_000;
+    done(host.postgres.initialise(host.dynamic(), () -> deadline, _ -> {}));
+    var location = Files.createDirectory(host.root().resolve("fast"));
+    PgFixture.own(location);
+    host.execute("CREATE TABLESPACE fast LOCATION '%s'".formatted(location));
+    done(host.postgres.stop(false));
+
+    var disk = Files.move(location, host.root().resolve("disk"));
+    assertThat(look()).isInstanceOf(Seen.Unusable.class);
+    Files.createDirectory(location);
+    assertThat(look().toString()).contains("the tablespace in %s is missing".formatted(location));
+
+    Files.move(disk, location, StandardCopyOption.REPLACE_EXISTING);
+    assertThat(look()).isInstanceOf(Seen.Down.class);
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.matriarch.actors.server;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.MissingTablespace;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -299,6 +300,12 @@ public final class Probe {
         return unusable(
             "%s. If the WAL is lost, run: matriarch reinit %s"
                 .formatted(missing.get(), host.agent().name()));
+      }
+      var tablespace = MissingTablespace.in(host.dataDir());
+      if (tablespace.isPresent()) {
+        return unusable(
+            "%s. If its files are lost, run: matriarch reinit %s"
+                .formatted(tablespace.get(), host.agent().name()));
       }
     } catch (IOException e) {
       return unusable("could not read %s: %s".formatted(host.dataDir(), e));

@@ -102,6 +102,8 @@ final class VoterRules {
       // This voter still has a leader, and a fence could block that leader's commits. The leader's
       // own re-election is exempt.
       refuse(turn, ballot, turn.timing().resend());
+      // If the leader is dead, the candidate has only noticed it first, and asks again.
+      postponeCampaign(turn, turn.timing().resend());
     } else if (turn.local.hasNoData()) {
       // There is no server to stop. The fence is still recorded, so that this node does not clone
       // from a deposed leader.

@@ -61,6 +61,19 @@ class SynchronousWinRulesTest {
   }
 
   @Test
+  void aVoterThatStillHasTheLeaderLetsARefusedCandidateAskAgain() {
+    var ballot = node.state.voter().promised();
+    node.hears(Bench.beat(ballot, 1));
+
+    node.hears(
+        new ElectionMessage.Prepare(Bench.ballot(ballot.term() + 1, C), Optional.empty(), false));
+
+    assertThat(node.sent(C, ElectionMessage.Refused.class)).hasSize(1);
+    assertThat(((ElectionRole.Idle) node.state.role()).tryAfter())
+        .isGreaterThanOrEqualTo(node.now.plus(ElectionTiming.DEFAULT.resend()));
+  }
+
+  @Test
   void aMajorityWithoutAReadQuorumWaits() {
     stands(100).hears(promise(C, 2, 90, true));
     assertThat(node.state.role())

@@ -92,7 +92,7 @@ record StandbyLeaderOperations(
   private <T> T withServer(Function<SourceServer, T> use, Function<String, T> otherwise) {
     var identifier = node.record().flatMap(ClusterRecord::systemIdentifier);
     return switch (SourceServer.find(source, host.settings().replication(), identifier)) {
-      case SourceServer.Search.Found(var server) -> use.apply(server);
+      case SourceServer.Search.Found(var server, _) -> use.apply(server);
       case SourceServer.Search.Unreachable(var why) -> otherwise.apply(why);
       case SourceServer.Search.Foreign(var why) -> otherwise.apply(why);
     };

@@ -9,12 +9,16 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** What an operator should know of the source before a cluster is demoted or promoted. Blocks. */
 public record SourceChecks(PostgresHost host, NodeView view) {
   private static final Pattern IGNORES_THE_SECTION = Pattern.compile("0\\.[12]\\..*");
+  private static final String STILL_WRITES =
+      "The source at %s still accepts writes: a promotion makes a second primary. Demote or stop"
+          + " the source first.";
 
   /** Why {@code standby_cluster} must not be changed to {@code source}. */
   Optional<String> refusal(Optional<StandbyCluster> before, StandbyCluster source) {
@@ -36,7 +40,7 @@ public record SourceChecks(PostgresHost host, NodeView view) {
     if (source.hosts().isEmpty()) {
       return Optional.empty();
     }
-    return switch (find(source)) {
+    return switch (SourceServer.find(source, host.settings().replication(), identifier())) {
       case SourceServer.Search.Found _ -> Optional.empty();
       case SourceServer.Search.Foreign(var why) -> Optional.of("standby_cluster: " + why);
       // A typing error must not stop the primary.
@@ -56,8 +60,10 @@ public record SourceChecks(PostgresHost host, NodeView view) {
     var text =
         source.get().hosts().isEmpty()
             ? "This cluster replicates from a WAL archive only" + unknown
-            : switch (find(source.get())) {
-              case SourceServer.Search.Found(var server) -> compared(server);
+            : switch (SourceServer.findAmongAll(
+                source.get(), host.settings().replication(), identifier())) {
+              case SourceServer.Search.Found(var server, var failures) ->
+                  failures.isEmpty() ? compared(server) : incomplete(server, failures);
               case SourceServer.Search.Foreign(var why) ->
                   "The source is unusable: " + why + unknown;
               case SourceServer.Search.Unreachable(var why) ->
@@ -66,12 +72,17 @@ public record SourceChecks(PostgresHost host, NodeView view) {
     return new OperatorAnswer(OperatorAnswer.Result.DONE, text);
   }
 
+  private static String incomplete(SourceServer server, List<String> failures) {
+    var role = server.isPrimary() ? STILL_WRITES : "The server at %s is a standby.";
+    return role.formatted(server.endpoint())
+        + " Could not connect to "
+        + String.join("; ", failures)
+        + ". An unreachable host may still accept writes, and it is not known how much WAL is"
+        + " missing.";
+  }
+
   private String compared(SourceServer server) {
-    var role =
-        server.isPrimary()
-            ? "The source at %s still accepts writes: a promotion makes a second primary. Demote or"
-                + " stop the source first."
-            : "The source at %s accepts no writes.";
+    var role = server.isPrimary() ? STILL_WRITES : "The source at %s accepts no writes.";
     String missing;
     try {
       var own =
@@ -96,8 +107,7 @@ public record SourceChecks(PostgresHost host, NodeView view) {
     return role.formatted(server.endpoint()) + " " + missing;
   }
 
-  private SourceServer.Search find(StandbyCluster source) {
-    var identifier = view.record().flatMap(ClusterRecord::systemIdentifier);
-    return SourceServer.find(source, host.settings().replication(), identifier);
+  private Optional<String> identifier() {
+    return view.record().flatMap(ClusterRecord::systemIdentifier);
   }
 }

@@ -52,7 +52,8 @@ public final class RejoinRules {
   public static Optional<Verdict> beforeSource(
       StandbyCluster source, Endpoint server, boolean isPrimary, int timeline, int ownTimeline) {
     if (!isPrimary && source.hosts().size() > 1) {
-      return Optional.of(new Verdict.Wait("none of %s is a primary".formatted(source.addresses())));
+      return Optional.of(
+          new Verdict.Wait("no primary is reachable at %s".formatted(source.addresses())));
     }
     // It may yet reach the local timeline, as during a swap of the two clusters.
     return !isPrimary && timeline < ownTimeline

@@ -45,11 +45,13 @@ import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.ServerProfile;
+import dev.matriarch.protocol.slot.SlotScene;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.status.backup.ArchiveRepair;
 import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.protocol.status.backup.RestoreTestReport;
@@ -62,6 +64,7 @@ import dev.matriarch.protocol.status.failover.Warmth;
 import dev.matriarch.protocol.status.pooler.PoolerReport;
 import dev.matriarch.protocol.status.server.DiskSpace;
 import dev.matriarch.protocol.status.server.Rebuilding;
+import dev.matriarch.protocol.status.server.SlotReport;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.replacement.PeerCall;
 import java.io.IOException;
@@ -227,6 +230,19 @@ class WireMessageTest {
     var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
     assertThat(arrived.status().poolers())
         .contains(List.of(new PoolerReport(PoolerReport.State.OPEN, 1)));
+  }
+
+  @Test
+  void aLogicalSlotOfAnOlderAgentArrivesWithoutTwoPhase() throws IOException {
+    var cbor = new CBORMapper();
+    var slots = new SlotReport(List.of(SlotScene.logical(9, 700, false, false)), Set.of());
+    var told = told(new StatusBuilder(A).slots(Optional.of(slots)).build());
+    assertThat(roundTrip(told)).isEqualTo(told);
+    var tree = cbor.readTree(bytes(told));
+    ((ObjectNode) tree.at("/status/slots/slots/0/decoding")).remove("twoPhase");
+    var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
+    assertThat(arrived.status().slots().orElseThrow().slots())
+        .containsExactly(SlotScene.logical(9, 700, false, false, Optional.empty()));
   }
 
   private static Members.Told told(MemberStatus status) {

@@ -40,7 +40,8 @@ class PatroniSlotsTest {
 
   private static ReplicationSlot logical(String name) {
     var decoding =
-        new ReplicationSlot.Decoding("shop", "pgoutput", false, false, Optional.of(CONFIRMED));
+        new ReplicationSlot.Decoding(
+            "shop", "pgoutput", false, false, Optional.of(CONFIRMED), Optional.empty());
     return new ReplicationSlot(
         name,
         false,

@@ -173,7 +173,7 @@ class SlotRetentionTest {
     var end = Optional.of(END);
     var active = node.state.members().streaming().contains(new NodeId(name));
     var decoding =
-        Optional.of(new ReplicationSlot.Decoding("", "", false, false, end))
+        Optional.of(new ReplicationSlot.Decoding("", "", false, false, end, Optional.empty()))
             .filter(_ -> logical.contains(name));
     return new ReplicationSlot(
         name,

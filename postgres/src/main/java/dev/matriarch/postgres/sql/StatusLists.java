@@ -65,7 +65,8 @@ final class StatusLists {
         slot.path("plugin").asText(""),
         slot.path("failover").asBoolean(),
         slot.path("synced").asBoolean(),
-        text(slot, "confirmed_flush_lsn").map(Lsn::parse));
+        text(slot, "confirmed_flush_lsn").map(Lsn::parse),
+        Optional.of(slot.path("two_phase")).filter(JsonNode::isBoolean).map(JsonNode::asBoolean));
   }
 
   private static JsonNode parse(Optional<String> json) throws SQLException {

@@ -1,10 +1,13 @@
 package dev.matriarch.postgres.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.SlotFiles;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.slot.LogicalPlan;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -44,6 +47,48 @@ class SlotCopyTest {
       files.apply();
       assertThat(files.skipped()).containsExactly(obstacle.orElseThrow());
     }
+  }
+
+  @Test
+  void onlyANewCopyHasTheTwoPhaseThatAConsumerTurnedOn() throws Exception {
+    try (var fixture = new PgFixture()) {
+      var primary = fixture.copy("a");
+      primary.configure("wal_level = logical");
+      primary.start();
+      assumeTrue(
+          Integer.parseInt(primary.query("SHOW server_version_num")) >= 150_000,
+          "a consumer cannot turn it on");
+      var standby = fixture.standby("b", primary);
+      primary.execute("SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')");
+      copy(primary, standby);
+      assertThat(decoding(standby).differsFrom(decoding(primary))).isFalse();
+
+      primary.execute(
+          """
+          SELECT pg_logical_slot_peek_binary_changes('cdc', NULL, NULL,
+            'proto_version', '3', 'publication_names', 'p', 'two_phase', 'on')\
+          """);
+      assertThat(decoding(standby).differsFrom(decoding(primary))).isTrue();
+
+      PgFixture.assertDone(slots(standby).apply(new LogicalPlan.Step.Drop("cdc")));
+      copy(primary, standby);
+      assertThat(decoding(standby).twoPhase()).contains(true);
+    }
+  }
+
+  private static void copy(PgFixture.Node primary, PgFixture.Node standby) throws Exception {
+    var files = new SlotFiles(standby.dataDir());
+    files.schedule(new SlotFiles.Change(slots(primary).read(List.of("cdc")), Set.of(), SLOTS_MAX));
+    standby.stop();
+    files.apply();
+    standby.start();
+  }
+
+  private static ReplicationSlot.Decoding decoding(PgFixture.Node node) {
+    return node.status().slots().stream()
+        .flatMap(it -> it.decoding().stream())
+        .findFirst()
+        .orElseThrow();
   }
 
   private static LogicalSlots slots(PgFixture.Node node) {

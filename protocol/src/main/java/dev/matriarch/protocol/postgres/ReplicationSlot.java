@@ -38,9 +38,27 @@ public record ReplicationSlot(
    *
    * @param synced PostgreSQL copied it from a primary; the flag remains after a promotion
    * @param confirmed absent while the slot is being created
+   * @param twoPhase whether it sends a transaction when that is prepared, which a consumer can turn
+   *     on at any time. Absent on PostgreSQL 13, and from an agent of an earlier version
    */
   public record Decoding(
-      String database, String plugin, boolean failover, boolean synced, Optional<Lsn> confirmed) {}
+      String database,
+      String plugin,
+      boolean failover,
+      boolean synced,
+      Optional<Lsn> confirmed,
+      Optional<Boolean> twoPhase) {
+
+    /** Whether an attribute that both are known to have differs. */
+    public boolean differsFrom(Decoding other) {
+      return !database.equals(other.database)
+          || !plugin.equals(other.plugin)
+          || failover != other.failover
+          || (twoPhase.isPresent()
+              && other.twoPhase.isPresent()
+              && !twoPhase.equals(other.twoPhase));
+    }
+  }
 
   /** An inactive, permanent physical slot. */
   public static ReplicationSlot physical(String name, Optional<Lsn> restartLsn) {

@@ -35,7 +35,9 @@ public record SlotCopies(int timeline, Map<String, Long> horizons) {
     }
     var current = view.leader().flatMap(MemberStatus::timeline).orElse(timeline);
     var next = new TreeMap<>(current == timeline ? horizons : Map.<String, Long>of());
-    next.keySet().removeIf(it -> view.find(it).filter(ReplicationSlot::isUsable).isEmpty());
+    next.keySet()
+        .removeIf(it ->
+            view.find(it).filter(copy -> copy.isUsable() && !isOutdated(view, copy)).isEmpty());
     var feedback =
         view.leaderSlots()
             .flatMap(it -> it.find(SlotNames.of(view.self())))
@@ -108,15 +110,28 @@ public record SlotCopies(int timeline, Map<String, Long> horizons) {
             .filter(it -> !view.settings().slots().ignores(it));
   }
 
-  /** Empty if {@code copy} is invalid, or is not a copy of a slot that the leader has now. */
+  /**
+   * Empty if {@code copy} is invalid or outdated, or is not a copy of a slot that the leader has
+   * now.
+   */
   static Optional<ReplicationSlot> originalOf(SlotView view, ReplicationSlot copy) {
     var configured = view.settings().slots().logical().get(copy.name());
     return configured != null
             && configured.describes(copy)
             && copy.isUsable()
             && !copy.hasFailover()
+            && !isOutdated(view, copy)
         ? original(view, copy.name())
         : Optional.empty();
+  }
+
+  /** Advancing a file copy does not give it the attributes that its original has acquired since. */
+  private static boolean isOutdated(SlotView view, ReplicationSlot copy) {
+    return view.leaderSlots()
+        .flatMap(it -> it.find(copy.name()))
+        .flatMap(ReplicationSlot::decoding)
+        .flatMap(original -> copy.decoding().filter(original::differsFrom))
+        .isPresent();
   }
 
   /** Transaction IDs wrap around, and are compared modulo 2^32. */

@@ -124,6 +124,22 @@ class LogicalSlotsTest {
   }
 
   @Test
+  void aFileCopyIsNotReadyAndIsDroppedOnceItsOriginalHasOtherAttributes() {
+    var end = megabytes(REPLAYED);
+    var feedback = physical("a", 9, true, PLAIN.catalogXmin());
+    var proven = SlotCopies.NONE.next(standby(PLAIN, feedback).defines(true).has(PLAIN).view());
+    var twoPhase = logical(9, 700, false, false, Optional.of(true));
+    var changed = standby(twoPhase, feedback).defines(true).has(PLAIN);
+    assertThat(proven.ready(List.of(PLAIN), end)).containsExactly("cdc");
+    assertThat(proven.next(changed.view()).ready(List.of(PLAIN), end)).isEmpty();
+    assertThat(plan(changed).steps()).containsExactly(DROP);
+    assertThat(plan(changed.has(twoPhase)).steps()).isEmpty();
+
+    var ofOlderAgent = logical(9, 700, false, false, Optional.empty());
+    assertThat(plan(standby(ofOlderAgent).defines(true).has(twoPhase)).steps()).isEmpty();
+  }
+
+  @Test
   void aSynchronizedCopyIsReadyUnlessTemporaryOrInvalid() {
     var end = megabytes(REPLAYED);
     assertThat(SlotCopies.NONE.ready(List.of(SYNCED), end)).containsExactly("cdc");

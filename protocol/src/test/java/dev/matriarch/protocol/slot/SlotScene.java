@@ -132,8 +132,17 @@ public final class SlotScene {
   /** The slot {@code cdc}. */
   public static ReplicationSlot logical(
       int confirmed, long catalogXmin, boolean failover, boolean synced) {
+    return logical(confirmed, catalogXmin, failover, synced, Optional.of(false));
+  }
+
+  public static ReplicationSlot logical(
+      int confirmed,
+      long catalogXmin,
+      boolean failover,
+      boolean synced,
+      Optional<Boolean> twoPhase) {
     var at = Optional.of(megabytes(confirmed));
-    var decoding = new ReplicationSlot.Decoding("shop", "pgoutput", failover, synced, at);
+    var decoding = new ReplicationSlot.Decoding("shop", "pgoutput", failover, synced, at, twoPhase);
     return new ReplicationSlot(
         "cdc",
         false,

@@ -163,7 +163,9 @@ final class ServerSlots {
         world.mutation == Mutation.SLOT_COPIES_IGNORED && logical == Logical.SYNCED && !isPrimary();
     if (logical != Logical.ABSENT && !isHidden) {
       var start = Optional.of(Lsn.ZERO);
-      var decoding = new ReplicationSlot.Decoding("", "", true, logical != Logical.ORIGINAL, start);
+      var decoding =
+          new ReplicationSlot.Decoding(
+              "", "", true, logical != Logical.ORIGINAL, start, Optional.empty());
       slots.add(slot(LOGICAL, false, start, Optional.of(decoding)));
     }
     return slots;

@@ -9,7 +9,6 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.testkit.ClusterView;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
@@ -51,10 +50,13 @@ class DelayedReplicaTest {
       await(cluster, "no leader", () -> next.operate("list").contains("no_leader"));
 
       assertThatThrownBy(() -> next.operate("failover", "--force", "--candidate", next.name()))
-          .hasMessageContaining("Give %s the tag sync_priority: 1".formatted(delayed.name()));
-      delayed.setTags(Map.of("sync_priority", "1"));
+          .hasMessageContaining("Remove recovery_min_apply_delay");
+      delayed.edit(DELAYED, PARAMETERS);
       delayed.hangUp();
-      await(cluster, "the tag", () -> next.operate("list").contains("sync_priority"));
+      await(
+          cluster,
+          "the new tags",
+          () -> !next.rest().get("/cluster").body().contains("recovery_min_apply_delay"));
       next.operate("failover", "--force", "--candidate", next.name());
 
       assertThat(next.query(ROWS)).containsExactly("10");

@@ -51,7 +51,7 @@ final class ForcedLoss {
                 .findFirst())
         .map(it ->
             OperatorAnswer.notPossible(
-                "failover is not possible: %1$s has WAL that the other members lack, but a delayed or archive-only replica takes no part in an election. Give %1$s the tag sync_priority: 1, and reload it. To give up that WAL instead, add --no-fetch."
+                "failover is not possible: %1$s has WAL that the other members lack, but a delayed or archive-only replica takes no part in an election. Remove recovery_min_apply_delay or the tag nostream from %1$s, and reload it. To give up that WAL instead, add --no-fetch."
                     .formatted(it.node())));
   }
 

@@ -44,7 +44,8 @@ public final class ServerLog {
   private static final Pattern VAGUE =
       Pattern.compile(
           "configuration file .* contains errors|incorrect resource manager|record with incorrect"
-              + " prev-link|invalid (magic number|resource manager)|startup process .* by signal");
+              + " prev-link|invalid (magic number|resource manager)|startup process .* by signal"
+              + "|could not read from (log|WAL) segment");
 
   private static final Pattern OF_SESSION =
       Pattern.compile(

@@ -186,8 +186,6 @@ public final class StallRules {
     }
     return node.receivesOnlyFromArchive()
         ? "Check the WAL archive and restore_command"
-        : "Check the logs of its PostgreSQL and its agent. If its data or WAL is damaged, run:"
-            + " matriarch reinit "
-            + node.self();
+        : "Check the logs of its PostgreSQL and its agent";
   }
 }

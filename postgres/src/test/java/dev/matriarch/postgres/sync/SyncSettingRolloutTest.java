@@ -64,7 +64,7 @@ class SyncSettingRolloutTest {
     cluster.awaitStreaming(B);
     cluster.awaitStreaming(C);
     inForce(cluster.agent(TIMING).apply(StandbyNames.NONE));
-    assertThat(probes()).isEqualTo("0");
+    awaitNoProbes();
   }
 
   @Tag("server")
@@ -110,7 +110,7 @@ class SyncSettingRolloutTest {
     write(primary).get(10, TimeUnit.SECONDS);
     assertThat(SyncCluster.waitedFor(agent.observe(), LEADER)).contains(Optional.empty());
     assertThat(agent.observe().provenSet(LEADER)).isEmpty();
-    assertThat(probes()).isEqualTo("0");
+    awaitNoProbes();
 
     cluster.thaw();
     inForce(cluster.agent(TIMING).apply(any(1, B, C)));
@@ -276,6 +276,11 @@ class SyncSettingRolloutTest {
         primary.query(
             "SELECT pid FROM pg_stat_replication r WHERE application_name = '%s' AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = r.pid)"
                 .formatted(IncarnationName.format(standby).replace("'", "''"))));
+  }
+
+  /** A backend exits a moment after its client has closed the connection. */
+  private static void awaitNoProbes() throws Exception {
+    PgFixture.eventually(() -> probes().equals("0"));
   }
 
   static String probes() throws SQLException {

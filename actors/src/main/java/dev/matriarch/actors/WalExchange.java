@@ -16,7 +16,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Passes parts of WAL files between agents, for a candidate that needs WAL from a standby that
- * accepts no connections.
+ * cannot stream it.
  */
 public final class WalExchange {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);

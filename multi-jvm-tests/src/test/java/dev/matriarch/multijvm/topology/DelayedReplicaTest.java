@@ -9,6 +9,7 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.testkit.ClusterView;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +60,36 @@ class DelayedReplicaTest {
           () -> !next.rest().get("/cluster").body().contains("recovery_min_apply_delay"));
       next.operate("failover", "--force", "--candidate", next.name());
 
+      assertThat(next.query(ROWS)).containsExactly("10");
+    }
+  }
+
+  @Test
+  void aFailoverFetchesWhatASynchronousDelayedReplicaHasNotReplayed() {
+    try (var cluster = TestCluster.inQuorumMode("delayed-synchronous", 3)) {
+      cluster.startAll();
+      var old = cluster.awaitHealthy();
+      var next = cluster.others(old).getFirst();
+      var delayed = cluster.others(old).getLast();
+      delayed.edit(PARAMETERS, DELAYED);
+      delayed.setTags(Map.of("sync_priority", "1"));
+      delayed.hangUp();
+      await(
+          cluster,
+          "the delay",
+          () -> delayed.query("SHOW recovery_min_apply_delay").contains("1h"));
+      next.stop(TestCluster.TIMEOUT);
+      old.execute("CREATE TABLE precious ()");
+      old.execute("INSERT INTO precious SELECT FROM generate_series(1, 10)");
+      await(
+          cluster,
+          "a set with it alone",
+          () -> cluster.withRole(old, "quorum_standby").equals(List.of(delayed)));
+      old.crash();
+
+      next.start();
+
+      assertThat(cluster.awaitPrimary()).isEqualTo(next);
       assertThat(next.query(ROWS)).containsExactly("10");
     }
   }

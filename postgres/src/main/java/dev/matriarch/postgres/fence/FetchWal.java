@@ -56,7 +56,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
     return fetch(until, own -> stream(source, own, until, allowed, stallTimeout));
   }
 
-  /** As {@link #run}, but from the files of a standby that accepts no connections. */
+  /** As {@link #run}, but from the files of a standby that cannot stream them. */
   public Result copy(WalBytes source, Position until, BooleanSupplier allowed) {
     var dataDir = fence.target().dataDir();
     return fetch(

@@ -7,6 +7,8 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.Reach;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -143,10 +145,14 @@ public final class ReachRules {
 
   /**
    * Whether missing WAL has to come through the agent of {@code source}. A standby that accepts no
-   * clients refuses replication connections too.
+   * clients refuses replication connections too. A delayed one was restarted by its fence, and then
+   * streams only the WAL that it has replayed.
    */
   public static boolean fetchesThroughAgent(NodeState node, MemberStatus source) {
     return source.state() == PgState.STARTING
+        || source.tags().isDelayed()
+        || node.dynamic().parameters().containsKey(Tags.DELAY)
+        || node.dynamic().standbyCluster().filter(StandbyCluster::isDelayed).isPresent()
         || (Access.of(source).isPresent() && node.health().reach().misses(source.node()));
   }
 

@@ -13,7 +13,7 @@ import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.folder.Openssl;
 import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.app.setup.host.PgBackRestSupport;
-import dev.matriarch.app.setup.install.InstallCommand;
+import dev.matriarch.app.setup.install.MemberInstall;
 import dev.matriarch.app.setup.recovery.FromBackupOptions;
 import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.config.SettingsWarnings;
@@ -137,7 +137,7 @@ public final class InitCommand implements Callable<Integer> {
     // The adopted host is installed last. It is only a warning, because it may be prepared later.
     origin
         .adopted()
-        .flatMap(it -> InstallCommand.refusal(target.folder(it)))
+        .flatMap(it -> MemberInstall.refusal(target.folder(it)))
         .ifPresent(it ->
             warn(
                 "install would fail on this host. Remove the cause before you install any member:\n"

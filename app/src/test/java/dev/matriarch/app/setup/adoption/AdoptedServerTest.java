@@ -15,7 +15,7 @@ import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.host.HostPlan;
 import dev.matriarch.app.setup.host.PostgresShell;
-import dev.matriarch.app.setup.install.InstallCommand;
+import dev.matriarch.app.setup.install.MemberInstall;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -152,8 +152,7 @@ final class AdoptedServerTest {
       written.create(new NewCluster("main", alone, List.of(), options, adoption), alone, options);
 
       assertThat(
-              InstallCommand.refusal(written.folder(adoption.adopted().orElseThrow()))
-                  .orElseThrow())
+              MemberInstall.refusal(written.folder(adoption.adopted().orElseThrow())).orElseThrow())
           .contains("cannot write to " + folder.resolve("etc/15/main"));
     } finally {
       System.clearProperty("matriarch.home");

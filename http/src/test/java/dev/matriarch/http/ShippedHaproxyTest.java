@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where the shipped files, unchanged, route sessions, and when they close them. */
+/** Where the shipped files route sessions, and when they close them. */
 @Tag("clients")
 class ShippedHaproxyTest {
   private static final String HAPROXY = System.getProperty("tests.haproxy", "/usr/sbin/haproxy");
@@ -92,18 +93,15 @@ class ShippedHaproxyTest {
       agent.show(members.isEmpty() ? primary() : standby().view());
       members.add(new ExampleMember(members.size() + 1, network, agent));
     }
+    var file =
+        Files.writeString(
+            folder.resolve("haproxy.cfg"),
+            Files.readString(Path.of(SHIPPED, "haproxy.cfg"))
+                + Files.readString(Path.of(SHIPPED, "pgbouncer.cfg")));
     haproxy =
         network.start(
             new ProcessBuilder(
-                    HAPROXY,
-                    "-W",
-                    "-db",
-                    "-S",
-                    "" + folder.resolve("master"),
-                    "-f",
-                    SHIPPED + "haproxy.cfg",
-                    "-f",
-                    SHIPPED + "pgbouncer.cfg")
+                    HAPROXY, "-W", "-db", "-S", "" + folder.resolve("master"), "-f", "" + file)
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve("haproxy.log").toFile()));
     openSessionsEverywhere();
@@ -365,6 +363,36 @@ class ShippedHaproxyTest {
                 .lines())
         .hasSameSizeAs(sessions)
         .allMatch(it -> it.contains("timer:(keepalive,"));
+  }
+
+  /** A cancel request is a second connection, which must reach the member of the first. */
+  @Test
+  void theManualsLinesKeepAClientOnOneMemberWhileThatMemberCanServe() throws Exception {
+    var manual = Files.readString(Path.of("../docs/production/haproxy.md"));
+    var lines = manual.substring(manual.indexOf("balance hash")).split("```", -1)[0];
+    var file = folder.resolve("haproxy.cfg");
+    Files.writeString(
+        file, Files.readString(file).replaceAll("balance \\w+", Matcher.quoteReplacement(lines)));
+    reload();
+    await("the old process", true, this::hasReloaded);
+    awaitRoute(POOLED, "123");
+    awaitRoute(READ, "23");
+    awaitRoute(REPLICAS, "23");
+
+    for (var port : List.of(POOLED, READ, REPLICAS)) {
+      assertThat(List.of(open(port), open(port), open(port))).containsOnly(open(port));
+    }
+    var drained = open(READ);
+    member(drained)
+        .show(standby().maintenance(Views.DB2).tags(Map.of("noloadbalance", true)).view());
+    awaitRoute(READ, drained == 2 ? "3" : "2");
+    assertThat(open(READ)).isPositive().isNotEqualTo(drained);
+
+    member(drained).show(standby().view());
+    awaitRoute(POOLED, "123");
+    var dead = open(POOLED);
+    network.silence(FOREVER, member(dead).host());
+    assertThat(open(POOLED)).isPositive().isNotEqualTo(dead);
   }
 
   private void reload() throws Exception {

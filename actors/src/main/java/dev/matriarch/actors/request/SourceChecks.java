@@ -4,14 +4,18 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.postgres.sql.SourceServer;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.RoleChangeRules;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** What an operator should know of the source before a cluster is demoted or promoted. Blocks. */
 public record SourceChecks(PostgresHost host, NodeView view) {
@@ -49,7 +53,7 @@ public record SourceChecks(PostgresHost host, NodeView view) {
     };
   }
 
-  /** Whether the source still accepts writes, and how much of its WAL this member lacks. */
+  /** Whether the source still accepts writes, and which WAL a promotion of this member loses. */
   public OperatorAnswer describe() {
     var source = view.settings().standbyCluster();
     if (source.isEmpty()) {
@@ -59,15 +63,15 @@ public record SourceChecks(PostgresHost host, NodeView view) {
         ". It is not known whether the source accepts writes, or how much WAL is missing.";
     var text =
         source.get().hosts().isEmpty()
-            ? "This cluster replicates from a WAL archive only" + unknown
+            ? withMembers("This cluster replicates from a WAL archive only" + unknown)
             : switch (SourceServer.findAmongAll(
                 source.get(), host.settings().replication(), identifier())) {
               case SourceServer.Search.Found(var server, var failures) ->
-                  failures.isEmpty() ? compared(server) : incomplete(server, failures);
+                  failures.isEmpty() ? compared(server) : withMembers(incomplete(server, failures));
               case SourceServer.Search.Foreign(var why) ->
-                  "The source is unusable: " + why + unknown;
+                  withMembers("The source is unusable: " + why + unknown);
               case SourceServer.Search.Unreachable(var why) ->
-                  "The source is unreachable: " + why + unknown;
+                  withMembers("The source is unreachable: " + why + unknown);
             };
     return new OperatorAnswer(OperatorAnswer.Result.DONE, text);
   }
@@ -83,28 +87,42 @@ public record SourceChecks(PostgresHost host, NodeView view) {
 
   private String compared(SourceServer server) {
     var role = server.isPrimary() ? STILL_WRITES : "The source at %s accepts no writes.";
-    String missing;
-    try {
-      var own =
-          new ReplicationProtocol(PgConnection.localReplication(host.settings()))
-              .identifySystem()
-              .position();
-      var bytes = own.lsn().bytesBehind(server.end().lsn());
-      missing =
-          bytes == 0 && own.timeline() == server.end().timeline()
-              ? "%s has all of its WAL.".formatted(view.self().node())
-              : "%s lacks %d bytes of its WAL%s."
+    return withOwnEnd(
+        role.formatted(server.endpoint()),
+        own -> {
+          var bytes = own.lsn().bytesBehind(server.end().lsn());
+          var isSameTimeline = own.timeline() == server.end().timeline();
+          return bytes == 0 && isSameTimeline
+              ? " %s has all of its WAL.".formatted(view.self().node())
+              : " %s lacks %d bytes of its WAL%s.%s"
                   .formatted(
                       view.self().node(),
                       bytes,
-                      own.timeline() == server.end().timeline()
+                      isSameTimeline
                           ? ""
                           : ", and is on timeline %d instead of %d"
-                              .formatted(own.timeline(), server.end().timeline()));
+                              .formatted(own.timeline(), server.end().timeline()),
+                      ofMembers(own));
+        });
+  }
+
+  private String withMembers(String text) {
+    return withOwnEnd(text, this::ofMembers);
+  }
+
+  private String ofMembers(Position own) {
+    return RoleChangeRules.discardedWal(view, own).stream()
+        .map("\n"::concat)
+        .collect(Collectors.joining());
+  }
+
+  private String withOwnEnd(String text, Function<Position, String> rest) {
+    try {
+      var local = new ReplicationProtocol(PgConnection.localReplication(host.settings()));
+      return text + rest.apply(local.identifySystem().position());
     } catch (SQLException e) {
-      missing = "Could not read the local WAL position: " + e.getMessage();
+      return text + " Could not read the local WAL position: " + e.getMessage();
     }
-    return role.formatted(server.endpoint()) + " " + missing;
   }
 
   private Optional<String> identifier() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.conf.Conninfo;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.NodeView;
@@ -37,12 +38,36 @@ class SourceChecksTest {
       a.stop();
       assertThat(described(host, a, b))
           .contains("Could not connect to " + a.endpoint(), "may still accept writes")
-          .endsWith("it is not known how much WAL is missing.")
+          .contains("it is not known how much WAL is missing.")
           .doesNotContain("accepts no writes");
 
       a.follow(b);
       a.start();
       assertThat(described(host, a, b)).contains("accepts no writes");
+    }
+  }
+
+  @Test
+  void thePrimaryAmongTheHostsIsFoundAlthoughItIsReadOnlyByDefault() throws Exception {
+    try (var fixture = new PgFixture()) {
+      var a = fixture.copy("a");
+      a.configure("default_transaction_read_only = on");
+      a.start();
+      var b = fixture.standby("b", a);
+      var c = fixture.standby("c", a);
+      var conninfo =
+          Conninfo.of(b.endpoint(), PgFixture.REPLICATION, "west", c.home(), Conninfo.STREAM)
+              .toPrimaryAmong(List.of(b.endpoint(), a.endpoint()));
+
+      c.execute(
+          "ALTER SYSTEM SET primary_conninfo = $$%s password=repl\\'secret$$"
+              .formatted(conninfo.format()));
+      c.execute("SELECT pg_reload_conf()");
+
+      var senders =
+          "SELECT count(*) FROM pg_stat_replication WHERE application_name = 'west' AND state ="
+              + " 'streaming'";
+      PgFixture.eventually(() -> a.query(senders).equals("1"));
     }
   }
 

@@ -115,7 +115,9 @@ public record Conninfo(
         "port",
         hosts.stream().map(it -> Integer.toString(it.port())).collect(Collectors.joining(",")));
     all.put("target_session_attrs", "read-write");
-    return new Conninfo(host, user, applicationName, passfile, all);
+    // A primary whose transactions are read-only by default would be passed over.
+    return new Conninfo(host, user, applicationName, passfile, all)
+        .with(new TreeMap<>(Map.of("default_transaction_read_only", "off")));
   }
 
   /** The text form that {@code primary_conninfo} and PostgreSQL's programs take. */

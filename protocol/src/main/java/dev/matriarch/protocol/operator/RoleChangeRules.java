@@ -1,9 +1,15 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Silence;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +35,51 @@ public final class RoleChangeRules {
     }
     return Optional.of("the cluster has no leader. Run `matriarch explain` to see why.")
         .filter(_ -> cluster.leader().isEmpty());
+  }
+
+  /** Why a promotion that was confirmed for one standby leader must not go ahead. */
+  public static Optional<String> outdated(String confirmed, ClusterReport.Member leader) {
+    return Optional.of(
+            "the cluster was not promoted, because %s has replaced %s as the standby leader. Run the command again."
+                .formatted(leader.name(), confirmed))
+        .filter(_ -> !leader.name().equals(confirmed));
+  }
+
+  /**
+   * Sentences about the members that have, or may have, WAL that a promotion of the standby leader
+   * discards.
+   *
+   * @param read the end of its WAL, read after the view was taken, because the members keep
+   *     receiving WAL from it
+   */
+  public static List<String> discardedWal(NodeView view, Position read) {
+    var leader = view.self().node();
+    // A server that is asked reports nothing beyond the timeline that it is replaying.
+    var own = end(view.self()).filter(it -> it.compareTo(read) > 0).orElse(read);
+    var sentences = new ArrayList<String>();
+    for (var node : view.allMembers()) {
+      var last =
+          Optional.ofNullable(view.members().get(node))
+              .or(() -> Optional.ofNullable(view.unreachable().get(node)).flatMap(Silence::last));
+      if (node.equals(leader) || last.filter(it -> it.postgres().isEmpty()).isPresent()) {
+        continue;
+      }
+      var end = view.statusIfReachable(node).flatMap(RoleChangeRules::end);
+      if (end.isEmpty()) {
+        sentences.add(
+            "%s reports no WAL position; if it has more WAL than %s, the promotion discards that."
+                .formatted(node, leader));
+      } else if (end.get().compareTo(own) > 0) {
+        sentences.add(
+            "%1$s has more WAL than %2$s (%3$s against %4$s), and the promotion discards it. To keep it, first run `matriarch switchover --candidate %1$s`."
+                .formatted(node, leader, end.get(), own));
+      }
+    }
+    return sentences;
+  }
+
+  private static Optional<Position> end(MemberStatus member) {
+    return member.timeline().flatMap(on -> member.newest().map(it -> new Position(on, it)));
   }
 
   /**

@@ -1,8 +1,10 @@
 package dev.matriarch.app.cli.standby;
 
 import dev.matriarch.app.client.ChangeCommand;
+import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.ClusterName;
 import dev.matriarch.app.client.Consent;
+import dev.matriarch.protocol.operator.RoleChangeRules;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -33,10 +35,17 @@ public final class PromoteClusterCommand extends ChangeCommand {
                   : "The source was not checked (status %d).".formatted(source.status()));
       consent.require(
           "Promote %s to primary?".formatted(leader.name()), "Aborting promotion", out());
-      out()
-          .printf(
-              "Success: the cluster is promoted, and %s is its primary%n",
-              change.apply(settings, Optional.empty()));
+      RoleChangeRules.outdated(leader.name(), change.leader(settings, false))
+          .ifPresent(it -> {
+            throw new CliFailure(it);
+          });
+      var primary = change.apply(settings, Optional.empty());
+      if (!primary.equals(leader.name())) {
+        throw new CliFailure(
+            "the cluster was promoted, but its primary is %1$s, which has replaced %2$s meanwhile. Check the data: %1$s may lack WAL that %2$s had."
+                .formatted(primary, leader.name()));
+      }
+      out().printf("Success: the cluster is promoted, and %s is its primary%n", primary);
     }
     return 0;
   }

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.NodeId;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +26,7 @@ class DataVolumeTest {
         var host = new TestHost("b")) {
       var primary = fixture.primary("a");
       primary.execute("SELECT pg_create_physical_replication_slot('b', true)");
-      try (var _ = mount(host)) {
+      try (var _ = mount(host.dataDir())) {
         follow(
             host,
             primary,
@@ -39,7 +40,41 @@ class DataVolumeTest {
       follow(host, primary, agent -> awaitTrouble(agent, "is not mounted"));
       assertThat(host.dataDir()).isEmptyDirectory();
 
-      try (var _ = mount(host)) {
+      try (var _ = mount(host.dataDir())) {
+        follow(host, primary, TestAgent::streams);
+      }
+    }
+  }
+
+  @Test
+  void aTablespaceIsNotClonedBelowABareMountPoint() throws Exception {
+    var root = TestPlace.directory("matriarch-tablespace");
+    var disk = Files.createDirectory(root.resolve("disk"));
+    var original = Files.createDirectory(root.resolve("original"));
+    PgFixture.own(disk);
+    PgFixture.own(original);
+    var keys = "  basebackup: {tablespace-mapping: '%s=%s/space'}%n".formatted(original, disk);
+    try (var host = new TestHost("b", root, "", keys);
+        var fixture = new PgFixture()) {
+      var primary = fixture.primary("a");
+      primary.execute("SELECT pg_create_physical_replication_slot('b', true)");
+      primary.execute("CREATE TABLESPACE space LOCATION '%s'".formatted(original));
+      try (var _ = mount(disk)) {
+        follow(
+            host,
+            primary,
+            agent -> {
+              agent.streams();
+              PgFixture.eventually(
+                  () -> Files.exists(root.resolve("state/control/tablespace-volume")));
+            });
+      }
+
+      Files.move(host.dataDir(), root.resolve("by-hand"));
+      follow(host, primary, agent -> awaitTrouble(agent, disk + " is not mounted"));
+      assertThat(disk).isEmptyDirectory();
+
+      try (var _ = mount(disk)) {
         follow(host, primary, TestAgent::streams);
       }
     }
@@ -65,9 +100,9 @@ class DataVolumeTest {
         text, () -> agent.view.get().flatMap(it -> it.self().trouble()).orElse("").contains(text));
   }
 
-  private static TestMount mount(TestHost host) throws Exception {
-    var volume = TestMount.ownerOnly(host.dataDir(), 200);
-    PgFixture.own(host.dataDir());
+  private static TestMount mount(Path place) throws Exception {
+    var volume = TestMount.ownerOnly(place, 200);
+    PgFixture.own(place);
     return volume;
   }
 

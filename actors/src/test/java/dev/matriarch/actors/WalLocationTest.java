@@ -3,6 +3,7 @@ package dev.matriarch.actors;
 import static dev.matriarch.actors.DataVolumeTest.awaitTrouble;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.request.ServerRequests;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestMount;
@@ -11,6 +12,8 @@ import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.NewDataDir;
 import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.RebuildRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +79,7 @@ class WalLocationTest {
 
     follow(agent -> {
       awaitTrouble(agent, "the WAL directory %s is missing".formatted(wal));
-      assertThat(host.postgres.directoryObstacle().orElseThrow()).contains("is not mounted");
+      assertThat(refusalToReinitialize(agent)).contains("is not mounted");
     });
     assertThat(kept()).isEmpty();
     assertThat(wal).doesNotExist();
@@ -180,6 +183,18 @@ class WalLocationTest {
 
     assertThat(link(host.dataDir())).isEqualTo(wal);
     assertThat(link(kept().getFirst())).isNotEqualTo(wal).isDirectoryContaining("glob:**/0*");
+  }
+
+  private String refusalToReinitialize(TestAgent agent) {
+    var kit = TestSystem.create();
+    try {
+      var answers = kit.<OperatorAnswer>createTestProbe();
+      new ServerRequests(Optional.of(host.postgres), (_, _) -> {}, (_, _, it, to) -> to.tell(it))
+          .rebuild(new RebuildRequest(false, false, false, false), agent.view(), answers.ref());
+      return answers.receiveMessage(TestHost.PATIENCE).text();
+    } finally {
+      kit.shutdownTestKit();
+    }
   }
 
   private void configure(String keys) throws IOException {

@@ -8,10 +8,10 @@ import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LeftoverCleanup;
 import dev.matriarch.postgres.data.OwnDirectories;
 import dev.matriarch.postgres.data.OwnFiles;
+import dev.matriarch.postgres.data.Volumes;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.file.ArchiveGapFile;
-import dev.matriarch.postgres.file.DataVolume;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.PromotionFile;
@@ -148,8 +148,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     return new BacklogStart(dataDir(), resources.guardian().controlDir());
   }
 
-  public DataVolume dataVolume() {
-    return DataVolume.ofData(resources.guardian().controlDir(), dataDir());
+  public Volumes volumes() {
+    return new Volumes(dataDir(), resources.guardian().controlDir());
   }
 
   public WalLocation walLocation() {
@@ -158,7 +158,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   /** Why new data would be on the wrong disk, or would share its WAL directory. */
   public Optional<String> directoryObstacle() {
-    return dataVolume().obstacle().or(walLocation()::obstacle);
+    return volumes().obstacleToClone().or(walLocation()::obstacle);
   }
 
   public PromotionFile promotionFile() {

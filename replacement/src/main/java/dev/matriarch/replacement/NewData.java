@@ -1,6 +1,7 @@
 package dev.matriarch.replacement;
 
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.BrokenLink;
 import dev.matriarch.postgres.data.DataFlush;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.file.GenerationFile;
@@ -51,18 +52,9 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
 
   /** Whether a data directory exists, and none of its linked directories has been moved away. */
   public static boolean isComplete(Path directory) throws IOException {
-    var major = PgVersion.majorOf(directory);
-    if (major.isEmpty() || !Files.isDirectory(directory.resolve("pg_wal/archive_status"))) {
-      return false;
-    }
-    try (var tablespaces = Files.list(directory.resolve("pg_tblspc"))) {
-      for (var link : tablespaces.toList()) {
-        if (!Files.isDirectory(link) || !DirectorySwap.hasTablespace(link, major.get())) {
-          return false;
-        }
-      }
-    }
-    return true;
+    return PgVersion.majorOf(directory).isPresent()
+        && Files.isDirectory(directory.resolve("pg_wal/archive_status"))
+        && BrokenLink.in(directory).isEmpty();
   }
 
   /** Changes nothing. */

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.request;
 
 import dev.matriarch.postgres.CloneSpace;
+import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Precheck;
 import dev.matriarch.postgres.os.BlockingWork;
@@ -17,7 +18,6 @@ import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.replacement.DataLayout;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -60,7 +60,7 @@ public record ServerRequests(
                 begin));
   }
 
-  /** Answers after the check of the disk space, because the copy may take hours. */
+  /** Answers after the check of the disks, because the copy may take hours. */
   public void rebuild(RebuildRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
     var self = view.self();
     var leader = view.leader().flatMap(it -> Optional.ofNullable(view.members().get(it)));
@@ -71,16 +71,40 @@ public record ServerRequests(
       replyTo.tell(obstacle.get());
       return;
     }
-    if (request.delta()) {
-      overwrite(request, leader.flatMap(MemberStatus::backup), replyTo);
-      return;
-    }
     // A canceled copy is removed, not kept.
     var isCopying = self.rebuilding().filter(it -> !it.rewinds()).isPresent();
     Precheck.begin(
-        "copy-space",
-        () -> isCopying ? Optional.<CloneSpace>empty() : beforeCopy(host.orElseThrow().dataDir()),
-        space -> copy(request, space, replyTo));
+        "copy-check",
+        () -> isCopying ? Optional.<OperatorAnswer>empty() : check(host.orElseThrow(), request),
+        found -> {
+          var answer = found.orElseGet(() -> started(request, Optional.empty()));
+          if (answer.result() != OperatorAnswer.Result.DONE) {
+            replyTo.tell(answer);
+          } else if (request.delta()) {
+            overwrite(request, leader.flatMap(MemberStatus::backup), replyTo);
+          } else {
+            var task = request.fromLeader() ? NodeTask.REBUILD_FROM_LEADER : NodeTask.REBUILD;
+            rebuilder.begin(task, request.force(), answer, replyTo);
+          }
+        });
+  }
+
+  /** The answer as far as the disks decide it; empty if they can take a copy and keep no data. */
+  private static Optional<OperatorAnswer> check(PostgresHost host, RebuildRequest request)
+      throws IOException {
+    var unusable = host.directoryObstacle().map(ServerRequests::failed);
+    if (unusable.isPresent() || request.delta() || !NonEmpty.is(host.dataDir())) {
+      return unusable;
+    }
+    var unmovable = DataLayout.obstacle(host.dataDir(), Files::isWritable);
+    if (unmovable.isPresent()) {
+      return unmovable.map(ServerRequests::failed);
+    }
+    var space = CloneSpace.of(host.dataDir());
+    return space
+        .flatMap(CloneSpace::shortage)
+        .map(ServerRequests::failed)
+        .or(() -> Optional.of(started(request, space.map(CloneSpace::kept))));
   }
 
   private void overwrite(
@@ -95,27 +119,6 @@ public record ServerRequests(
     }
     var details = Optional.of("the data directory is overwritten with the last good backup");
     rebuilder.begin(NodeTask.REBUILD_IN_PLACE, request.force(), started(request, details), replyTo);
-  }
-
-  /** Data that cannot be moved aside leaves no space for the copy either. */
-  private static Optional<CloneSpace> beforeCopy(Path dataDir) throws IOException {
-    var space = CloneSpace.of(dataDir);
-    var obstacle =
-        space.isEmpty()
-            ? Optional.<String>empty()
-            : DataLayout.obstacle(dataDir, Files::isWritable);
-    return space.map(it -> new CloneSpace(it.dataDir(), it.keptBytes(), obstacle.or(it::shortage)));
-  }
-
-  private void copy(
-      RebuildRequest request, Optional<CloneSpace> space, ActorRef<OperatorAnswer> replyTo) {
-    var shortage = space.flatMap(CloneSpace::shortage);
-    if (shortage.isPresent()) {
-      replyTo.tell(failed(shortage.get()));
-      return;
-    }
-    var task = request.fromLeader() ? NodeTask.REBUILD_FROM_LEADER : NodeTask.REBUILD;
-    rebuilder.begin(task, request.force(), started(request, space.map(CloneSpace::kept)), replyTo);
   }
 
   private static OperatorAnswer started(RebuildRequest request, Optional<String> details) {

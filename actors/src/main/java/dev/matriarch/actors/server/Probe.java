@@ -3,11 +3,9 @@ package dev.matriarch.actors.server;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.data.MissingTablespace;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.BackgroundTask;
-import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.IdleReplay;
@@ -60,7 +58,6 @@ public final class Probe {
   private final PostgresHost host;
   private final StatusQuery query;
   private boolean clearedUp;
-  private Optional<ProcessId> volumeRecordedFor = Optional.empty();
 
   /** The generation ID that was last read from the data directory. */
   private Optional<Long> generation = Optional.empty();
@@ -197,21 +194,7 @@ public final class Probe {
     return running.isPresent() ? running(running.get()) : stopped(record);
   }
 
-  private void recordVolume() {
-    try {
-      host.walLocation().record();
-      host.dataVolume().record();
-    } catch (IOException e) {
-      LOG.warn("could not record the volume of the data directory: {}", e.toString());
-    }
-  }
-
   private Seen running(RunningPostmaster postmaster) {
-    if (!volumeRecordedFor.equals(Optional.of(postmaster.process()))) {
-      volumeRecordedFor = Optional.of(postmaster.process());
-      // An observation must not wait for the agent's disk.
-      BackgroundTask.start("data-volume", this::recordVolume);
-    }
     return switch (query.ask()) {
       case StatusQuery.Answer.Answered(var status) -> up(status);
       case StatusQuery.Answer.NotAccepting _ -> starting(postmaster);
@@ -295,17 +278,11 @@ public final class Probe {
         return noData(true);
       }
       // A failed start would count as damaged data.
-      var missing = host.walLocation().absence();
+      var missing = host.volumes().obstacleToStart();
       if (missing.isPresent()) {
         return unusable(
-            "%s. If the WAL is lost, run: matriarch reinit %s"
+            "%s If its files are lost, run: matriarch reinit %s"
                 .formatted(missing.get(), host.agent().name()));
-      }
-      var tablespace = MissingTablespace.in(host.dataDir());
-      if (tablespace.isPresent()) {
-        return unusable(
-            "%s. If its files are lost, run: matriarch reinit %s"
-                .formatted(tablespace.get(), host.agent().name()));
       }
     } catch (IOException e) {
       return unusable("could not read %s: %s".formatted(host.dataDir(), e));

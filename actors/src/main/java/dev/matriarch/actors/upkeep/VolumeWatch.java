@@ -4,15 +4,17 @@ import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.file.ServerLogTail;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.status.server.DiskSpace;
 import java.io.File;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Measures PostgreSQL's disks, and finds its log. Used by the supervisor only. */
+/** Measures and records PostgreSQL's disks, and finds its log. Used by the supervisor only. */
 public final class VolumeWatch {
   private static final Duration EVERY = Duration.ofSeconds(5);
 
@@ -24,18 +26,28 @@ public final class VolumeWatch {
   private final PostgresHost host;
   private final Problems problems;
   private final RepeatedCheck checks;
+  private final RepeatedCheck records;
   private volatile Found found = Found.NONE;
 
   public VolumeWatch(PostgresHost host, Problems problems) {
     this.host = host;
     this.problems = problems;
     checks = new RepeatedCheck("measure the free disk space", EVERY, problems);
+    records = new RepeatedCheck("record the volumes of the data", EVERY, problems);
   }
 
   /** Does not block. */
   public Found look(Duration now) {
     checks.run(now, this::check);
+    records.run(now, this::record);
     return found;
+  }
+
+  /** Repeated, because a tablespace can be created at any time. */
+  private void record() throws IOException {
+    if (RunningPostmaster.find(host.dataDir()).isPresent()) {
+      host.volumes().record();
+    }
   }
 
   private void check() {

@@ -83,17 +83,16 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
   }
 
   private Optional<String> linkProblem(Path source, int major) throws IOException {
-    var shared = shared(source);
-    for (var link : MoveAside.linkPlaces(source)) {
-      if (!Files.isSymbolicLink(link) || wasRenamedBack(link)) {
-        continue;
-      }
-      var isWal = link.endsWith("pg_wal");
-      if (!Files.isDirectory(link) || !(isWal || hasTablespace(link, major))) {
+    for (var broken : BrokenLink.in(source)) {
+      if (!wasRenamedBack(broken.link())) {
         return Optional.of(
             "%s points to %s, which does not have its files"
-                .formatted(link, Files.readSymbolicLink(link)));
+                .formatted(broken.link(), broken.target()));
       }
+    }
+    var shared = shared(source);
+    for (var link : MoveAside.linksIn(source).keySet()) {
+      var isWal = link.endsWith(WalLocation.LINK);
       // pg_upgrade leaves both versions in one tablespace directory, each in its own subdirectory.
       if (shared.contains(link.toRealPath())
           && (isWal || PgVersion.majorOf(dataDir).equals(Optional.of(major)))) {
@@ -103,12 +102,6 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
       }
     }
     return Optional.empty();
-  }
-
-  public static boolean hasTablespace(Path directory, int major) throws IOException {
-    try (var versions = Files.newDirectoryStream(directory, "PG_%d_*".formatted(major))) {
-      return versions.iterator().hasNext();
-    }
   }
 
   /** There must be no {@link #problem}, and PostgreSQL must be stopped in both directories. */

@@ -153,9 +153,11 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
         DurableFiles.syncDirectory(DurableFiles.parentOf(target));
       }
       // The old data must not link to the directory that the new data will create.
-      var missing = WalLocation.missing(real);
-      if (missing.isPresent()) {
-        links.put(real.resolve(WalLocation.LINK), missing.get());
+      for (var broken : BrokenLink.in(real)) {
+        var target = broken.link().resolveSibling(broken.target()).normalize();
+        if (Files.notExists(target) && !target.startsWith(real)) {
+          links.put(broken.link(), target);
+        }
       }
       rename(real, suffix, moved);
       if (Files.isSymbolicLink(dataDir)) {

@@ -33,7 +33,7 @@ public record ReplicaDirectories(Path dataDir, SortedMap<String, Path> links) {
     for (var link : MoveAside.linksIn(dataDir).keySet()) {
       links.put(String.valueOf(link.getFileName()), Files.readSymbolicLink(link));
     }
-    WalLocation.missing(dataDir).ifPresent(it -> links.put(WAL, it));
+    WalLocation.of(dataDir).ifPresent(it -> links.putIfAbsent(WAL, it));
     return new ReplicaDirectories(dataDir, links);
   }
 

@@ -1,6 +1,5 @@
 package dev.matriarch.postgres.data;
 
-import dev.matriarch.postgres.file.DataVolume;
 import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -31,26 +30,6 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
     var data = dataDir.toRealPath();
     var target = real(data.resolve(Files.readSymbolicLink(data.resolve(LINK))));
     return Optional.of(target).filter(it -> !it.startsWith(data));
-  }
-
-  /** The target of a {@code pg_wal} that leads nowhere, as when its volume is not mounted. */
-  public static Optional<Path> missing(Path dataDir) throws IOException {
-    return of(dataDir).filter(Files::notExists);
-  }
-
-  /**
-   * Why the data's WAL is not there. A standby would also run in a bare mount point, and lose what
-   * it has confirmed when the volume returns.
-   */
-  public Optional<String> absence() throws IOException {
-    var directory = of(dataDir);
-    if (directory.isEmpty()) {
-      return Optional.empty();
-    }
-    return Files.notExists(directory.get())
-        ? Optional.of(
-            "the WAL directory %s is missing. Mount its volume".formatted(directory.get()))
-        : DataVolume.ofWal(controlDir, directory.get()).absence();
   }
 
   /** Whether the data has its WAL in this directory. */
@@ -91,7 +70,8 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
   }
 
   private Optional<String> obstacle(Path directory) throws IOException {
-    var unmounted = DataVolume.ofWal(controlDir, real(directory)).obstacle();
+    var unmounted =
+        new Volumes(dataDir, controlDir).unmounted(Volumes.Kind.WAL, real(directory)::equals);
     if (unmounted.isPresent()) {
       return unmounted;
     }
@@ -180,14 +160,6 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
       return false;
     } catch (IOException _) {
       return true; // the file system has no locks
-    }
-  }
-
-  /** Call it while PostgreSQL is running. */
-  public void record() throws IOException {
-    var directory = of(dataDir);
-    if (directory.isPresent()) {
-      DataVolume.ofWal(controlDir, directory.get()).record();
     }
   }
 

@@ -6,6 +6,7 @@ import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LeftoverCleanup;
+import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.OwnDirectories;
 import dev.matriarch.postgres.data.OwnFiles;
 import dev.matriarch.postgres.data.Volumes;
@@ -108,6 +109,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     var removed =
         new LeftoverCleanup(agentDir(), resources.guardian().controlDir(), settings()).remove();
     try {
+      new MoveAside(dataDir()).undoInterrupted();
       if (resources.mark().isOf(RebuildMark.Work.REWIND) && Files.exists(dataDir())) {
         new OwnFiles(dataDir()).putBack();
       }
@@ -115,7 +117,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         ConfLocation.of(settings()).find();
       }
     } catch (IOException e) {
-      return new Outcome.Failed("could not write the PostgreSQL configuration: " + e);
+      return new Outcome.Failed("could not repair the files in %s: %s".formatted(dataDir(), e));
     }
     return removed;
   }

@@ -32,7 +32,7 @@ public record Remains(Path dataDir) {
 
   private Outcome moveAside(String reason, Optional<OwnDirectories> own) {
     try {
-      new MoveAside(dataDir).completeInterrupted();
+      new MoveAside(dataDir).repairInterrupted();
       if (!NonEmpty.is(dataDir)) {
         return new Outcome.Done("nothing to move");
       }

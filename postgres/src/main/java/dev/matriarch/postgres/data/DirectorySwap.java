@@ -109,7 +109,7 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
     var source = source().orElseThrow();
     var place = place();
     DurableFiles.replace(note(), identity(source, source));
-    new MoveAside(dataDir).completeInterrupted();
+    new MoveAside(dataDir).repairInterrupted();
     if (!DurableFiles.isEmptyOrAbsent(place)) {
       var now = LocalDateTime.now(ZoneId.systemDefault());
       new OwnDirectories(dataDir, controlDir).add(MoveAside.suffix(OwnDirectories.REPLACED, now));

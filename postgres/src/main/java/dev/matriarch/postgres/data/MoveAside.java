@@ -42,6 +42,12 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
   /** Follows the name of a directory that {@link #discard} has begun to delete. */
   public static final String DELETING = "-deleting";
 
+  /**
+   * With the suffix, an empty file in a data directory whose linked directories are being renamed.
+   * It proves that those with this suffix are not left from older data.
+   */
+  private static final String MOVING = "matriarch.moving";
+
   public MoveAside(Path dataDir) {
     this(dataDir, Set.of());
   }
@@ -147,18 +153,17 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
       real = dataDir.toRealPath();
       links = linksIn(real);
       links.values().removeAll(shared);
+      if (!links.isEmpty()) {
+        Files.write(real.resolve(MOVING + suffix), new byte[0]);
+        DurableFiles.syncDirectory(real);
+      }
       for (var target : links.values()) {
         rename(target, suffix, moved);
         recreate(target, beside(target, suffix));
         DurableFiles.syncDirectory(DurableFiles.parentOf(target));
       }
       // The old data must not link to the directory that the new data will create.
-      for (var broken : BrokenLink.in(real)) {
-        var target = broken.link().resolveSibling(broken.target()).normalize();
-        if (Files.notExists(target) && !target.startsWith(real)) {
-          links.put(broken.link(), target);
-        }
-      }
+      links.putAll(danglingIn(real));
       rename(real, suffix, moved);
       if (Files.isSymbolicLink(dataDir)) {
         recreate(real, beside(real, suffix));
@@ -170,10 +175,12 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
   }
 
   /**
-   * Corrects the links of kept data after a crash in {@link #run}. They still lead to the empty
-   * directories that the next data will fill, so call it before that.
+   * After a crash in {@link #run}, undoes a move that had not reached the data directory, and
+   * corrects the links of kept data. Those still lead to the empty directories that the next data
+   * will fill, so call it before that.
    */
-  public void completeInterrupted() throws IOException {
+  public void repairInterrupted() throws IOException {
+    undoInterrupted();
     if (!Files.isDirectory(DurableFiles.parentOf(dataDir))) {
       return;
     }
@@ -195,6 +202,7 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
     var place = beside(real, suffix);
     try {
       relink(real, place, links, suffix);
+      Files.deleteIfExists(place.resolve(MOVING + suffix));
       DurableFiles.syncDirectory(DurableFiles.parentOf(real));
     } catch (IOException e) {
       return new Outcome.Failed(
@@ -209,16 +217,60 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
     while (!moved.isEmpty()) {
       var original = moved.pop();
       try {
-        Files.deleteIfExists(original);
-        Files.move(beside(original, suffix), original, StandardCopyOption.ATOMIC_MOVE);
+        renameBack(original, suffix);
       } catch (IOException e) {
         stuck.add(beside(original, suffix));
       }
+    }
+    if (stuck.isEmpty()) {
+      var _ = dataDir.resolve(MOVING + suffix).toFile().delete();
     }
     var rest = stuck.isEmpty() ? "" : "; these keep their new names: " + stuck;
     return new Outcome.Failed(
         "could not move %s aside: %s%s. Run `matriarch doctor`, or move its contents away manually."
             .formatted(dataDir, cause, rest));
+  }
+
+  /** Gives the data the linked directories back that a crash in {@link #run} has left renamed. */
+  public void undoInterrupted() throws IOException {
+    if (!Files.isDirectory(dataDir)) {
+      return;
+    }
+    var real = dataDir.toRealPath();
+    try (var notes = Files.newDirectoryStream(real, MOVING + ".*")) {
+      for (var note : notes) {
+        var suffix = requireSuffix(note);
+        var targets = linksIn(real);
+        targets.putAll(danglingIn(real));
+        for (var target : targets.values()) {
+          if (Files.isDirectory(beside(target, suffix)) && DurableFiles.isEmptyOrAbsent(target)) {
+            renameBack(target, suffix);
+          }
+        }
+        // A volume may not be mounted yet.
+        if (BrokenLink.in(real).isEmpty()) {
+          DurableFiles.delete(note);
+        }
+      }
+    }
+  }
+
+  private static void renameBack(Path directory, String suffix) throws IOException {
+    Files.deleteIfExists(directory);
+    Files.move(beside(directory, suffix), directory, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.syncDirectory(DurableFiles.parentOf(directory));
+  }
+
+  /** As {@link #linksIn}, for targets that do not exist. */
+  private static Map<Path, Path> danglingIn(Path real) throws IOException {
+    var links = new LinkedHashMap<Path, Path>();
+    for (var broken : BrokenLink.in(real)) {
+      var target = broken.link().resolveSibling(broken.target()).normalize();
+      if (Files.notExists(target) && !target.startsWith(real)) {
+        links.put(broken.link(), target);
+      }
+    }
+    return links;
   }
 
   /** Links to directories outside, by their place in the data directory. */

@@ -59,6 +59,50 @@ class MoveAsideTest {
   }
 
   @Test
+  void aMoveThatEndedBeforeTheDataDirectoryIsUndone() throws IOException {
+    var space = linkTablespace();
+    var note = Files.createFile(data.resolve("matriarch.moving" + SUFFIX));
+    Files.move(wal, root.resolve("wal" + SUFFIX));
+    Files.createDirectory(wal);
+    Files.move(space, Path.of(space + SUFFIX));
+
+    new MoveAside(data).undoInterrupted();
+
+    assertThat(data.resolve("pg_wal/000000010000000000000001")).hasContent("log");
+    assertThat(data.resolve("pg_tblspc/1/PG_15_1")).exists();
+    assertThat(note).doesNotExist();
+  }
+
+  @Test
+  void theTablespaceOfOlderDataNeverReplacesAMissingOne() throws IOException {
+    var space = linkTablespace();
+    Files.move(space, Path.of(space + SUFFIX));
+
+    new MoveAside(data).repairInterrupted();
+
+    assertThat(space).doesNotExist();
+  }
+
+  @Test
+  void keptDataDoesNotLinkToThePlaceOfAMissingTablespace() throws IOException {
+    var space = linkTablespace();
+    Files.move(space, root.resolve("lost"));
+
+    assertThat(new MoveAside(data).run("diverged", NOW)).isInstanceOf(Outcome.Done.class);
+
+    var place = root.resolve("data" + SUFFIX);
+    assertThat(Files.readSymbolicLink(place.resolve("pg_tblspc/1"))).isNotEqualTo(space);
+    assertThat(place).isDirectoryNotContaining("glob:**/matriarch.moving*");
+  }
+
+  private Path linkTablespace() throws IOException {
+    var space = root.resolve("disk/tablespace");
+    Files.createDirectories(space.resolve("PG_15_1"));
+    Files.createSymbolicLink(Files.createDirectory(data.resolve("pg_tblspc")).resolve("1"), space);
+    return space;
+  }
+
+  @Test
   void aLinkToTheDataDirectoryRemainsAndPointsToAnEmptyDirectory() throws IOException {
     var link = Files.createSymbolicLink(root.resolve("link"), data);
     assertThat(new MoveAside(link).run("diverged", NOW)).isInstanceOf(Outcome.Done.class);
@@ -102,9 +146,7 @@ class MoveAsideTest {
 
   @Test
   void everyDirectoryWithAChangedNameOrLinkIsFlushed() throws IOException {
-    var tablespace = Files.createDirectories(root.resolve("disk/tablespace"));
-    Files.createSymbolicLink(
-        Files.createDirectory(data.resolve("pg_tblspc")).resolve("1"), tablespace);
+    linkTablespace();
     var place = root.resolve("data" + SUFFIX);
 
     assertThat(Flushes.during(() -> new MoveAside(data).run("diverged", NOW)))

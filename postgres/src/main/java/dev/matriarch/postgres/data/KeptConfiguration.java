@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.List;
 
 /**
  * The member's configuration files while a backup overwrites its data directory, and after an
@@ -15,26 +14,22 @@ import java.util.List;
  * denied.
  */
 public record KeptConfiguration(Path dataDir, Path controlDir) {
-  /** A restore turns back the data, but not the settings, the access rules or a certificate. */
-  private static final List<String> FILES =
-      List.of(
-          "postgresql.conf",
-          "postgresql.auto.conf",
-          "postgresql.base.conf",
-          "pg_hba.conf",
-          "pg_ident.conf",
-          "server.crt",
-          "server.key");
-
-  /** Copies those of {@link #FILES} that exist, and links as links. */
+  /**
+   * Copies the configuration files of the top directory, and links as links. A restore turns back
+   * the data, but not the settings, the access rules or a certificate.
+   */
   public static void copy(Path from, Path to) throws IOException {
-    for (var name : FILES) {
-      var file = from.resolve(name);
-      if (Files.isSymbolicLink(file)) {
-        Files.copy(
-            file, to.resolve(name), LinkOption.NOFOLLOW_LINKS, StandardCopyOption.REPLACE_EXISTING);
-      } else if (Files.exists(file)) {
-        OwnedFile.replacePrivate(to.resolve(name), Files.readAllBytes(file), to);
+    if (Files.notExists(from)) {
+      return;
+    }
+    try (var files = Files.newDirectoryStream(from, OwnFiles::isConfiguration)) {
+      for (var file : files) {
+        var copy = to.resolve(from.relativize(file));
+        if (Files.isSymbolicLink(file)) {
+          Files.copy(file, copy, LinkOption.NOFOLLOW_LINKS, StandardCopyOption.REPLACE_EXISTING);
+        } else if (Files.isRegularFile(file) && Files.isReadable(file)) {
+          OwnedFile.replacePrivate(copy, Files.readAllBytes(file), to);
+        }
       }
     }
   }

@@ -28,10 +28,6 @@ public final class LeaderFiles {
 
   private static final Pattern DATA_DIRECTORY = Pattern.compile("base|global|pg_.*|lost\\+found");
 
-  /** Other files in subdirectories may be logs, or data that an extension keeps by the WAL. */
-  private static final Pattern CONFIGURATION =
-      Pattern.compile(".*\\.(conf|crt|cer|key|pem|crl|r\\d+|keytab)(\\.backup)?");
-
   /** For other files of the top directory, such as lists that {@code pg_hba.conf} includes. */
   private static final long OTHER_BYTES_MAX = 256 << 10;
 
@@ -56,7 +52,8 @@ public final class LeaderFiles {
         return path.getNameCount() < DEPTH_MAX
             && !(isTop && DATA_DIRECTORY.matcher(name).matches());
       }
-      return CONFIGURATION.matcher(name).matches()
+      // Other files in subdirectories may be logs, or data that an extension keeps by the WAL.
+      return OwnFiles.isConfiguration(path)
           || (isTop && bytes <= OTHER_BYTES_MAX && !OF_DATA.matcher(name).matches());
     }
   }

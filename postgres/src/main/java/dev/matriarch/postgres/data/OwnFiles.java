@@ -38,12 +38,20 @@ public record OwnFiles(Path dataDir) {
   private static final Pattern SETTINGS =
       Pattern.compile(".*(conf(ig)?(\\.d)?|certs?|certificates|keys|ssl|tls|pki|scripts)");
 
+  private static final Pattern CONFIGURATION =
+      Pattern.compile(".*\\.(conf|crt|cer|key|pem|crl|r\\d+|keytab)(\\.backup)?");
+
   private static final Pattern LOGS = Pattern.compile("(pg_)?logs?|.*\\.(log|csv)");
 
   /** A link may lead to a large tree, or form a cycle. */
   private static final int COPIES_MAX = 1000;
 
   private static final long COPY_BYTES_MAX = 256 << 10;
+
+  /** Whether a file has the name of settings, access rules, a certificate or a key. */
+  static boolean isConfiguration(Path file) {
+    return CONFIGURATION.matcher(name(file)).matches();
+  }
 
   /** For an entry of the top directory. */
   boolean isOwn(Path entry) {
@@ -90,7 +98,7 @@ public record OwnFiles(Path dataDir) {
             .filter(it -> !LOGS.matcher(name(path)).matches() && !LOGS.matcher(name(it)).matches())
             .forEach(queue::add);
       } else if (Files.isRegularFile(path)
-          && (name(path).endsWith(".conf") || Files.size(path) <= COPY_BYTES_MAX)) {
+          && (isConfiguration(path) || Files.size(path) <= COPY_BYTES_MAX)) {
         restrict(Files.copy(path, copy), Files.isExecutable(path));
       }
     }

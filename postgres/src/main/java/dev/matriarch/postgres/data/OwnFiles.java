@@ -74,7 +74,8 @@ public record OwnFiles(Path dataDir) {
 
   /**
    * Makes the plain, writable copies that {@link #setAside} leaves in place of the files. pg_rewind
-   * reads the configuration, and may need a certificate or a script from here.
+   * reads the configuration, and may need a certificate or a script from here. All that needs disk
+   * space happens here, while the data is not yet marked as being rebuilt.
    */
   void prepare() throws IOException {
     var aside = aside();
@@ -85,6 +86,9 @@ public record OwnFiles(Path dataDir) {
     }
     remove(copies());
     var queue = new ArrayDeque<>(list(dataDir).stream().filter(this::keeps).toList());
+    if (!queue.isEmpty()) {
+      restrict(Files.createDirectories(aside), true);
+    }
     restrict(Files.createDirectory(copies()), true);
     for (var n = 0; n < COPIES_MAX && !queue.isEmpty(); n++) {
       var path = queue.remove();
@@ -114,13 +118,20 @@ public record OwnFiles(Path dataDir) {
           "pg_rewind may replace or delete {}, which cannot be renamed into {}", staying, aside);
     }
     if (staying.size() < entries.size()) {
-      restrict(Files.createDirectories(aside), true);
       DurableFiles.syncDirectory(DurableFiles.parentOf(aside));
       entries.stream().filter(it -> !staying.contains(it)).forEach(it -> replaceByCopy(it, aside));
       DurableFiles.syncDirectory(aside);
       DurableFiles.syncDirectory(dataDir);
     }
     remove(copies());
+  }
+
+  /** Frees the space that {@link #prepare} has taken for a rewind that did not begin. */
+  void removeUnused() throws IOException {
+    remove(copies());
+    if (DurableFiles.isEmptyOrAbsent(aside())) {
+      Files.deleteIfExists(aside());
+    }
   }
 
   private void replaceByCopy(Path entry, Path aside) {

@@ -9,6 +9,7 @@ import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.file.WalDirectory;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
@@ -19,6 +20,8 @@ import dev.matriarch.postgres.sql.Checkpoint;
 import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.WalSpace;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,8 +78,8 @@ public record Rewind(
     record Done(String detail) implements Result {}
 
     /**
-     * The source did not answer, is not ready or does not lead, or there are {@link
-     * InaccessibleFiles}; nothing was changed.
+     * The source did not answer, is not ready or does not lead, the disk is full, or there are
+     * {@link InaccessibleFiles}; nothing was changed.
      */
     record TryAgain(String why) implements Result {}
 
@@ -110,12 +113,19 @@ public record Rewind(
     if (stoppedStandby().isPresent() && ControlFile.awaitsBackupEnd(dataDir)) {
       return new Result.Cannot("the data has not become consistent since it was copied or rewound");
     }
+    // pg_rewind copies the WAL of the new timeline before it deletes anything.
+    if (WalDirectory.space(dataDir).filter(WalSpace::isFull).isPresent()) {
+      return new Result.TryAgain(
+          "not enough disk space for pg_rewind in %s. Enlarge the disk, or free some space"
+              .formatted(dataDir.resolve(WalLocation.LINK)));
+    }
     var unready = watch.during(() -> prepare(source));
     if (unready.isPresent()) {
       return watch.ended().<Result>map(Result.TryAgain::new).orElse(unready.get());
     }
-    try (var passFile = SecretFile.passFile(agentDir, source.server(), source.role(), osUser)) {
-      var own = new OwnFiles(dataDir);
+    var own = new OwnFiles(dataDir);
+    try (var passFile = SecretFile.passFile(agentDir, source.server(), source.role(), osUser);
+        Closeable _ = own::removeUnused) {
       own.prepare();
       mark.set(RebuildMark.Work.REWIND, dataDir);
       var incarnation = IncarnationFile.contentOf(dataDir);

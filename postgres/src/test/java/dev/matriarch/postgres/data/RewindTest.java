@@ -10,16 +10,19 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
 import dev.matriarch.postgres.Remains;
+import dev.matriarch.postgres.TestMount;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.data.Rewind.Result;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -274,6 +277,37 @@ class RewindTest {
     var file = Files.writeString(node.dataDir().resolve(name), "text");
     PgFixture.own(file);
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
+  }
+
+  @Test
+  void aFullDiskDelaysTheRewindAndCostsNoData() throws Exception {
+    promote(2);
+    a.execute("INSERT INTO t VALUES (7)");
+    a.stop();
+    try (var disk = TestMount.at(a.home().resolve("disk"), 100)) {
+      PgFixture.own(disk.path());
+      var data = disk.path().resolve("data");
+      var move = List.of("mv", a.dataDir().toString(), data.toString());
+      PgFixture.assertDone(PgCommand.of(Optional.empty(), move).runToSuccess(PgFixture.PATIENCE));
+      Files.createSymbolicLink(a.dataDir(), data);
+      var free = Math.toIntExact(data.toFile().getUsableSpace());
+      Files.write(disk.path().resolve("ballast"), new byte[free - (1 << 20)]);
+
+      assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.TryAgain.class);
+      assertThat(a.mark().isSet()).isFalse();
+
+      // There is room for the WAL, but not for the copy of this file.
+      try (var large = new RandomAccessFile(data.resolve("large.conf").toFile(), "rw")) {
+        large.setLength(64 << 20);
+      }
+      disk.resize(132);
+      assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.TryAgain.class);
+      assertThat(List.of(data, disk.path()))
+          .allSatisfy(it -> assertThat(it).isDirectoryNotContaining("glob:**own-files*"));
+
+      Files.delete(data.resolve("large.conf"));
+      assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Done.class);
+    }
   }
 
   @Test

@@ -6,12 +6,13 @@ import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LeftoverCleanup;
+import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.OwnDirectories;
 import dev.matriarch.postgres.data.OwnFiles;
+import dev.matriarch.postgres.data.Volumes;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.file.ArchiveGapFile;
-import dev.matriarch.postgres.file.DataVolume;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.PromotionFile;
@@ -108,6 +109,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     var removed =
         new LeftoverCleanup(agentDir(), resources.guardian().controlDir(), settings()).remove();
     try {
+      new MoveAside(dataDir()).undoInterrupted();
       if (resources.mark().isOf(RebuildMark.Work.REWIND) && Files.exists(dataDir())) {
         new OwnFiles(dataDir()).putBack();
       }
@@ -115,7 +117,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         ConfLocation.of(settings()).find();
       }
     } catch (IOException e) {
-      return new Outcome.Failed("could not write the PostgreSQL configuration: " + e);
+      return new Outcome.Failed("could not repair the files in %s: %s".formatted(dataDir(), e));
     }
     return removed;
   }
@@ -148,8 +150,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     return new BacklogStart(dataDir(), resources.guardian().controlDir());
   }
 
-  public DataVolume dataVolume() {
-    return DataVolume.ofData(resources.guardian().controlDir(), dataDir());
+  public Volumes volumes() {
+    return new Volumes(dataDir(), resources.guardian().controlDir());
   }
 
   public WalLocation walLocation() {
@@ -158,7 +160,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   /** Why new data would be on the wrong disk, or would share its WAL directory. */
   public Optional<String> directoryObstacle() {
-    return dataVolume().obstacle().or(walLocation()::obstacle);
+    return volumes().obstacleToClone().or(walLocation()::obstacle);
   }
 
   public PromotionFile promotionFile() {

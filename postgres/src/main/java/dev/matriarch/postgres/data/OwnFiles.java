@@ -38,12 +38,20 @@ public record OwnFiles(Path dataDir) {
   private static final Pattern SETTINGS =
       Pattern.compile(".*(conf(ig)?(\\.d)?|certs?|certificates|keys|ssl|tls|pki|scripts)");
 
+  private static final Pattern CONFIGURATION =
+      Pattern.compile(".*\\.(conf|crt|cer|key|pem|crl|r\\d+|keytab)(\\.backup)?");
+
   private static final Pattern LOGS = Pattern.compile("(pg_)?logs?|.*\\.(log|csv)");
 
   /** A link may lead to a large tree, or form a cycle. */
   private static final int COPIES_MAX = 1000;
 
   private static final long COPY_BYTES_MAX = 256 << 10;
+
+  /** Whether a file has the name of settings, access rules, a certificate or a key. */
+  static boolean isConfiguration(Path file) {
+    return CONFIGURATION.matcher(name(file)).matches();
+  }
 
   /** For an entry of the top directory. */
   boolean isOwn(Path entry) {
@@ -66,7 +74,8 @@ public record OwnFiles(Path dataDir) {
 
   /**
    * Makes the plain, writable copies that {@link #setAside} leaves in place of the files. pg_rewind
-   * reads the configuration, and may need a certificate or a script from here.
+   * reads the configuration, and may need a certificate or a script from here. All that needs disk
+   * space happens here, while the data is not yet marked as being rebuilt.
    */
   void prepare() throws IOException {
     var aside = aside();
@@ -77,6 +86,9 @@ public record OwnFiles(Path dataDir) {
     }
     remove(copies());
     var queue = new ArrayDeque<>(list(dataDir).stream().filter(this::keeps).toList());
+    if (!queue.isEmpty()) {
+      restrict(Files.createDirectories(aside), true);
+    }
     restrict(Files.createDirectory(copies()), true);
     for (var n = 0; n < COPIES_MAX && !queue.isEmpty(); n++) {
       var path = queue.remove();
@@ -90,7 +102,7 @@ public record OwnFiles(Path dataDir) {
             .filter(it -> !LOGS.matcher(name(path)).matches() && !LOGS.matcher(name(it)).matches())
             .forEach(queue::add);
       } else if (Files.isRegularFile(path)
-          && (name(path).endsWith(".conf") || Files.size(path) <= COPY_BYTES_MAX)) {
+          && (isConfiguration(path) || Files.size(path) <= COPY_BYTES_MAX)) {
         restrict(Files.copy(path, copy), Files.isExecutable(path));
       }
     }
@@ -106,13 +118,20 @@ public record OwnFiles(Path dataDir) {
           "pg_rewind may replace or delete {}, which cannot be renamed into {}", staying, aside);
     }
     if (staying.size() < entries.size()) {
-      restrict(Files.createDirectories(aside), true);
       DurableFiles.syncDirectory(DurableFiles.parentOf(aside));
       entries.stream().filter(it -> !staying.contains(it)).forEach(it -> replaceByCopy(it, aside));
       DurableFiles.syncDirectory(aside);
       DurableFiles.syncDirectory(dataDir);
     }
     remove(copies());
+  }
+
+  /** Frees the space that {@link #prepare} has taken for a rewind that did not begin. */
+  void removeUnused() throws IOException {
+    remove(copies());
+    if (DurableFiles.isEmptyOrAbsent(aside())) {
+      Files.deleteIfExists(aside());
+    }
   }
 
   private void replaceByCopy(Path entry, Path aside) {

@@ -145,7 +145,9 @@ final class BackupJob {
     if (mismatch.isPresent()) {
       pgBackRest.write("stanza-upgrade", List.of(), _ -> {});
     }
-    if (mismatch.isPresent() || format.needsFull()) {
+    if (mismatch.isPresent()
+        || format.needsFull()
+        || BackupRules.needsFull(stanza, repository.lineage(), request)) {
       options.add("--type=full");
     } else {
       request.type().ifPresent(it -> options.add("--type=" + it));

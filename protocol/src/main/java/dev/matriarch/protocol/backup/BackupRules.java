@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.status.backup.BackupReport;
 import java.util.Comparator;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Decides whether a stanza could restore the primary's present state. */
 public final class BackupRules {
@@ -55,6 +57,26 @@ public final class BackupRules {
     return primary.matches(backup.database())
         && !backup.hasErrors()
         && primary.contains(backup.lastSegment());
+  }
+
+  /**
+   * Whether the requested backup would depend on one of an abandoned timeline. pgBackRest builds on
+   * the newest full backup, and for an incremental one also on the newest of any type.
+   *
+   * <p>Without a good full backup, a new one would make the older ones expire, which a second
+   * restore may need. The dependent backup is sound: after a change of the timeline, pgBackRest
+   * compares the checksums of all files.
+   */
+  public static boolean needsFull(Stanza stanza, Lineage primary, BackupRequest request) {
+    var newestFirst =
+        stanza.backups().reversed().stream()
+            .filter(it -> it.database().repository() == request.repository().orElse(1))
+            .toList();
+    var full = newestFirst.stream().filter(it -> it.summary().type().equals("full")).toList();
+    var isDifferential = request.type().equals(Optional.of("diff"));
+    return full.stream().anyMatch(it -> isGood(it, primary))
+        && Stream.of(full.getFirst(), (isDifferential ? full : newestFirst).getFirst())
+            .anyMatch(it -> !primary.contains(it.lastSegment()));
   }
 
   /** The repositories of this data other than the one that has {@code newest}. */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class BackupRulesTest {
@@ -82,6 +83,34 @@ class BackupRulesTest {
         .map(it -> FirstBackup.fulfills(full, it))
         .containsExactly(true, true, false);
     assertThat(FirstBackup.fulfills(diff, full)).isFalse();
+  }
+
+  @Test
+  void aBackupIsFullIfItWouldBuildOnAnAbandonedOneBesideAGoodOne() {
+    var abandoned = backup(3, 0x102, 0x102);
+    var good = backup(4, 0x103, 0x103);
+
+    assertThat(madeFull()).isEmpty();
+    assertThat(madeFull(abandoned)).isEmpty();
+    assertThat(madeFull(FIRST, abandoned)).containsExactly("diff", "incr");
+    assertThat(madeFull(FIRST, abandoned, incremental(good))).containsExactly("diff", "incr");
+    assertThat(madeFull(FIRST, incremental(abandoned))).containsExactly("incr");
+    assertThat(madeFull(FIRST, incremental(abandoned), incremental(good))).isEmpty();
+    assertThat(madeFull(abandoned, good)).isEmpty();
+  }
+
+  private static List<String> madeFull(Stanza.Backup... backups) {
+    var stanza = new Stanza("main", List.of(OURS), List.of(backups), List.of());
+    return Stream.of("diff", "incr")
+        .filter(it ->
+            BackupRules.needsFull(
+                stanza, PRIMARY, new BackupRequest(Optional.of(it), false)))
+        .toList();
+  }
+
+  private static Stanza.Backup incremental(Stanza.Backup at) {
+    var summary = new BackupReport.Backup("label", "incr", 1, 2);
+    return new Stanza.Backup(summary, OURS, at.firstSegment(), at.lastSegment(), false, 0);
   }
 
   private static Optional<String> firstType(

@@ -3,7 +3,6 @@ package dev.matriarch.backup.job;
 import dev.matriarch.backup.repository.InstalledPgBackRest;
 import dev.matriarch.backup.repository.Meter;
 import dev.matriarch.backup.repository.PgBackRest;
-import dev.matriarch.postgres.data.InaccessibleFiles;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.backup.BackupRules;
@@ -98,26 +97,12 @@ final class BackupJob {
       ended = new Result(true, backUp());
       LOG.info("backup {} is complete", ended.text());
     } catch (IOException | SQLException | InterruptedException | RuntimeException e) {
-      ended = new Result(false, canceled.orElseGet(() -> explained(RepositoryWatch.reason(e))));
+      ended = new Result(false, canceled.orElseGet(() -> RepositoryWatch.reason(e)));
       LOG.warn("could not take a backup: {}", ended.text());
       repository.checkSoon();
     } finally {
       result = Optional.of(ended);
     }
-  }
-
-  /** The public part of pgBackRest's error has no path. */
-  private String explained(String reason) {
-    if (!reason.contains("Permission denied")) {
-      return reason;
-    }
-    var dataDir = pgBackRest.host().dataDir();
-    var files = new InaccessibleFiles(dataDir, OsUser.of(dataDir).switchTo());
-    return files.find().stream()
-        .filter(it -> !it.isReadable())
-        .findFirst()
-        .map(it -> "%s. Run `matriarch doctor`. %s".formatted(files.describe(it), reason))
-        .orElse(reason);
   }
 
   private Stanza readOrCreateStanza() throws IOException {

@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
  */
 final class PublicReason {
   private static final String OPTION = "'[a-z][a-z0-9-]{0,60}'";
+  private static final String PATH = "'/[^'\\p{Cntrl}]{0,500}'";
   private static final String CAUSE = "(: \\[-?\\d+] [A-Za-z /]+)?";
 
   private static final List<Pattern> PHRASES =
@@ -32,8 +33,15 @@ final class PublicReason {
               "unable to verify certificate presented by '[\\w.:\\[\\] ()-]+'" + CAUSE,
               "unable to find hostname '[\\w.-]+' in certificate",
               "unexpected control version = \\d+",
-              "(?<=\\d] )(Permission denied|No space left on device|Read-only file system|Disk"
-                  + " quota exceeded|Stale file handle|Input/output error)")
+              // These errors quote only paths, versions and positions: a mismatch of the archive,
+              // the backups or the server, a duplicate in the archive, a stop file, and a link.
+              "(?<=ERROR: \\[0(44|45|51|58|62|70)]: )\\P{Cntrl}{1,500}",
+              "unable to [a-z ]+ missing [a-z/]+ " + PATH,
+              "unable to [a-z /]+ "
+                  + PATH
+                  + "[a-z ]*: (\\[\\d+] )?[A-Z][A-Za-z /]+"
+                  + "|(?<=\\d] )(Permission denied|No space left on device|Read-only file"
+                  + " system|Disk quota exceeded|Stale file handle|Input/output error)")
           .stream()
           .map(Pattern::compile)
           .toList();

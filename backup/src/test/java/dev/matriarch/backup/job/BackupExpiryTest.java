@@ -39,8 +39,11 @@ class BackupExpiryTest {
       var first = server.good("full", ALONE);
       var stray = Files.writeString(server.host().dataDir().resolve("stray"), "text");
       Files.setPosixFilePermissions(stray, Set.of());
-      assertThat(backUp("full")).contains("cannot read " + stray);
+      assertThat(backUp("full")).contains(stray + "' for read: [13] Permission denied");
       Files.delete(stray);
+      var _ = server.pgBackRest().read("stop");
+      assertThat(backUp("full")).contains("(stop file exists for stanza main)");
+      var _ = server.pgBackRest().read("start");
       var file = damageTable();
 
       var failures = List.of(backUp("full"), backUp("full"), backUp("diff"));

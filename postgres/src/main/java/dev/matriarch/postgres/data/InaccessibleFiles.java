@@ -72,10 +72,6 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
    * @param path relative to the data directory
    */
   public record Entry(String path, boolean isDirectory, Kind kind) {
-    public boolean isReadable() {
-      return kind != Kind.UNREADABLE;
-    }
-
     /** A clause to follow its description. */
     public String effect() {
       return switch (kind) {

@@ -151,6 +151,9 @@ check_backups() {
   type_on node2 'matriarch backup --list' 2>&1 | tee "$work/backups" >&2
   expect 'the list has the times that can be reached' grep Restorable "$work/backups"
   expect 'the timer of the restore test is running' on node1 systemctl is-active matriarch-backup-test.timer
+  on node1 systemctl stop matriarch-backup-test.timer
+  expect 'doctor finds a stopped timer' grep 'systemctl start matriarch-backup-test.timer' <(on node1 matriarch doctor -f tsv)
+  on node1 systemctl start matriarch-backup-test.timer
   expect 'its service passes' on node1 systemctl start matriarch-backup-test.service
   expect 'it has run a test' grep Success <(on node1 journalctl --no-pager -u matriarch-backup-test.service)
   await 30 reports_good_restore

@@ -15,7 +15,7 @@ import java.util.Optional;
 public record AgentUser(Optional<String> switchTo) {
   public static final AgentUser OWN = new AgentUser(Optional.empty());
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   String name() {
     return switchTo.orElseGet(() -> System.getProperty("user.name"));

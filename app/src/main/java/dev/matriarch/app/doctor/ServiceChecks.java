@@ -4,6 +4,7 @@ import static dev.matriarch.app.doctor.Check.SERVICES;
 
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -14,16 +15,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Looks for services that would start a PostgreSQL in the agent's data directory, or on its port,
- * at the next boot: those of Debian's postgresql-common, those of the RPMs, and Patroni.
+ * at the next boot: those of Debian's postgresql-common, those of the RPMs, and Patroni. Also
+ * looks for backup timers that are stopped.
  *
  * @param etc {@code /etc}
  */
 record ServiceChecks(Path etc) {
   private static final String ENABLED = "systemd/system/multi-user.target.wants/";
+  private static final String TIMERS = "systemd/system/timers.target.wants";
 
   List<Finding> run(PostgresSettings settings) {
     var findings = new ArrayList<Finding>();
@@ -58,10 +62,41 @@ record ServiceChecks(Path etc) {
               "patroni.service starts at boot",
               "If it manages the same data directory, run `systemctl disable patroni`."));
     }
+    stoppedTimers().ifPresent(findings::add);
     return findings.isEmpty()
         ? List.of(
             SERVICES.ok("neither a packaged service nor Patroni starts this PostgreSQL at boot"))
         : findings;
+  }
+
+  /** Backup timers that are enabled but stopped, as after a removal of the package. */
+  private Optional<Finding> stoppedTimers() {
+    var timers = names(etc.resolve(TIMERS), "matriarch-backup-.*\\.timer");
+    var show = Stream.of("systemctl", "show", "--property=Id,ActiveState,UnitFileState");
+    return !timers.isEmpty()
+            && PgCommand.of(Optional.empty(), Stream.concat(show, timers.stream()).toList())
+                    .run(AgentUser.TIMEOUT)
+                instanceof PgCommand.Result.Exited(_, var units, _)
+        ? stoppedTimers(units)
+        : Optional.empty();
+  }
+
+  /** A masked timer is stopped on purpose. */
+  static Optional<Finding> stoppedTimers(String units) {
+    var stopped =
+        Stream.of(units.split("\n\n"))
+            .map(it -> it.lines().toList())
+            .filter(it -> it.contains("UnitFileState=enabled") && !it.contains("ActiveState=active"))
+            .flatMap(List::stream)
+            .filter(it -> it.startsWith("Id="))
+            .map(it -> it.substring("Id=".length()))
+            .collect(Collectors.joining(" "));
+    return stopped.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            SERVICES.warning(
+                "these backup timers are enabled, but not running: " + stopped,
+                "Run `systemctl start %s`.".formatted(stopped)));
   }
 
   private Optional<Finding> conflict(String name, Path cluster, PostgresSettings settings)

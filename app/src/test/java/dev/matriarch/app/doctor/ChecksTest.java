@@ -135,6 +135,28 @@ final class ChecksTest {
   }
 
   @Test
+  void aBackupTimerIsReportedIfItIsEnabledButStopped() {
+    var units =
+        """
+        Id=matriarch-backup-diff.timer
+        ActiveState=active
+        UnitFileState=enabled
+
+        Id=matriarch-backup-full.timer
+        ActiveState=inactive
+        UnitFileState=enabled
+
+        Id=matriarch-backup-test.timer
+        ActiveState=inactive
+        UnitFileState=masked
+        """;
+
+    assertThat(ServiceChecks.stoppedTimers(units).map(Finding::hint))
+        .contains("Run `systemctl start matriarch-backup-full.timer`.");
+    assertThat(ServiceChecks.stoppedTimers("")).isEmpty();
+  }
+
+  @Test
   void aDebianClusterIsAnErrorIfItStartsAtBootOnTheSamePortOrData() throws IOException {
     var checks = new ServiceChecks(folder);
     write("postgresql/15/main/postgresql.conf", "#port = 1\nport = 5432 # comment\n");

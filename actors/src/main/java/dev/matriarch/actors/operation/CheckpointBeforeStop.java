@@ -32,43 +32,44 @@ public final class CheckpointBeforeStop {
 
   /** After {@code limit} only the wait ends; PostgreSQL continues the checkpoint. */
   public static void begin(PostgresHost host, Duration limit, NodeInbox inbox) {
-    Consumer<Boolean> ended = done -> inbox.send(now -> new NodeInput.CheckpointEnded(now, done));
+    Consumer<Outcome> ended = how -> inbox.send(now -> new NodeInput.CheckpointEnded(now, how));
     BlockingWork.start(
-        "checkpoint",
-        () -> run(host, limit, inbox),
-        ended,
-        e -> {
-          LOG.warn("before the shutdown: could not run a checkpoint: {}", e.toString());
-          ended.accept(false);
-        });
+        "checkpoint", () -> run(host, limit, inbox), ended, e -> ended.accept(failed(e.toString())));
   }
 
-  private static boolean run(PostgresHost host, Duration limit, NodeInbox inbox)
-      throws SQLException {
+  private static Outcome run(PostgresHost host, Duration limit, NodeInbox inbox) {
     var end = HostClock.now().plus(limit);
     try (var connection = host.local().open(PgConnection.SHORT_JOB, limit)) {
-      var done = checkpoint(connection, end);
+      var outcome = checkpoint(connection, end);
       listTransactions(connection, inbox);
-      return done;
+      return outcome;
+    } catch (SQLException e) {
+      return failed(String.valueOf(e.getMessage()));
     }
   }
 
-  /** Returns whether the first checkpoint has completed. */
-  private static boolean checkpoint(Connection connection, Duration end) {
+  private static Outcome failed(String why) {
+    LOG.warn("before the shutdown: could not run a checkpoint: {}", why);
+    return new Outcome.Failed("could not run a checkpoint: " + why);
+  }
+
+  /** Succeeds if the first checkpoint has completed. */
+  private static Outcome checkpoint(Connection connection, Duration end) {
+    var done = new Outcome.Done("checkpoint completed");
     for (var count = 0; count < COUNT_MAX; count++) {
       var began = HostClock.now();
       switch (Checkpoint.run(connection, end.minus(began))) {
         case Outcome.Done(var detail) -> LOG.info("before the shutdown: {}", detail);
-        case Outcome.Failed(var reason) -> {
-          LOG.warn("before the shutdown: {}", reason);
-          return count > 0;
+        case Outcome.Failed failed -> {
+          LOG.warn("before the shutdown: {}", failed.reason());
+          return count > 0 ? done : failed;
         }
       }
       if (HostClock.now().minus(began).compareTo(SHORT) < 0) {
         break;
       }
     }
-    return true;
+    return done;
   }
 
   private static void listTransactions(Connection connection, NodeInbox inbox) {

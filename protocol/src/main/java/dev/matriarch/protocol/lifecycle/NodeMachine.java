@@ -144,7 +144,7 @@ public record NodeMachine(
       case NodeInput.LoadChecked(_, var waits) -> CommitRules.loadChecked(turn, waits);
       case NodeInput.SpaceMeasured(_, var space) ->
           turn.writes = turn.writes.with(turn.writes.disk().measured(space));
-      case NodeInput.CheckpointEnded(_, var done) -> PlannedStopRules.checkpointEnded(turn, done);
+      case NodeInput.CheckpointEnded(_, var how) -> PlannedStopRules.checkpointEnded(turn, how);
       case NodeInput.CauseLogged(_, var cause) -> StallRules.logged(turn, cause);
       case NodeInput.TransactionsListed(_, var oldest) -> PlannedStopRules.listed(turn, oldest);
       case NodeInput.PoolersReported(_, var poolers) -> turn.clients = turn.clients.with(poolers);

@@ -101,7 +101,8 @@ public final class RestartRules {
     return Optional.of(
             new OperatorAnswer(
                 OperatorAnswer.Result.UNKNOWN,
-                "PostgreSQL has not started again yet. See the agent's log."))
+                "PostgreSQL has not started again yet"
+                    + failure.map(": "::concat).orElse(". See the agent's log.")))
         .filter(_ -> turn.hasCome(restart.until()));
   }
 

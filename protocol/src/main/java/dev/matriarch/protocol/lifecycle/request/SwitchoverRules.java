@@ -24,6 +24,7 @@ import dev.matriarch.protocol.operator.SwitchoverView;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.prewarm.PrewarmRules;
 import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.Incarnation;
@@ -260,8 +261,9 @@ public final class SwitchoverRules {
     if (!PlannedStopRules.awaitCheckpoint(turn, PlannedStop.Cause.SWITCHOVER)) {
       return;
     }
-    if (PlannedStopRules.lacksCheckpoint(turn)) {
-      fail("could not run a checkpoint. See the leader's log.");
+    var ended = turn.plannedStop.flatMap(PlannedStop::checkpoint);
+    if (ended.isPresent() && ended.get() instanceof Outcome.Failed(var reason)) {
+      fail(reason);
     } else {
       proceed();
     }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state;
 
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -89,7 +90,11 @@ public sealed interface NodeInput {
 
   record SpaceMeasured(Duration now, Optional<WalSpace> space) implements NodeInput {}
 
-  record CheckpointEnded(Duration now, boolean done) implements NodeInput {}
+  record CheckpointEnded(Duration now, Outcome outcome) implements NodeInput {
+    public CheckpointEnded(Duration now, boolean isInTime) {
+      this(now, isInTime ? new Outcome.Done("checkpoint completed") : PlannedStop.LATE_CHECKPOINT);
+    }
+  }
 
   /** PostgreSQL's log gives this reason for a replica's lack of progress. */
   record CauseLogged(Duration now, String cause) implements NodeInput {}

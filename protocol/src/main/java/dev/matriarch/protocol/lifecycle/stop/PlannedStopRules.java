@@ -4,10 +4,10 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.PlannedStop.Cause;
-import dev.matriarch.protocol.lifecycle.state.request.PlannedStop.Checkpoint;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import java.time.Duration;
@@ -55,7 +55,7 @@ public final class PlannedStopRules {
     }
     var until = turn.after(cause.checkpointLimit());
     if (turn.plannedStop.isEmpty()) {
-      turn.plannedStop = Optional.of(new PlannedStop(cause, Checkpoint.RUNNING, until, List.of()));
+      turn.plannedStop = Optional.of(new PlannedStop(cause, Optional.empty(), until, List.of()));
       turn.info("running a checkpoint before the shutdown");
       turn.emit(new NodeEffect.RunCheckpoint(turn.scaled(cause.checkpointLimit().minus(LISTING))));
     }
@@ -66,16 +66,12 @@ public final class PlannedStopRules {
       }
       stop = stop.takenOver(cause, until);
     }
-    if (stop.checkpoint() == Checkpoint.RUNNING && turn.hasCome(stop.checkpointUntil())) {
-      turn.warn("the checkpoint before the shutdown has not completed in time");
-      stop = stop.with(Checkpoint.INCOMPLETE);
+    if (stop.checkpoint().isEmpty() && turn.hasCome(stop.checkpointUntil())) {
+      turn.warn(PlannedStop.LATE_CHECKPOINT.reason());
+      stop = stop.with(PlannedStop.LATE_CHECKPOINT);
     }
     turn.plannedStop = Optional.of(stop);
-    return stop.checkpoint() != Checkpoint.RUNNING;
-  }
-
-  public static boolean lacksCheckpoint(NodeTurn turn) {
-    return turn.plannedStop.filter(it -> it.checkpoint() == Checkpoint.INCOMPLETE).isPresent();
+    return stop.checkpoint().isPresent();
   }
 
   /** Lets the members prepare their pause, while a switchover does something else. */
@@ -115,12 +111,8 @@ public final class PlannedStopRules {
         || writes instanceof WritePathVerdict.AwaitDiskCheck;
   }
 
-  public static void checkpointEnded(NodeTurn turn, boolean done) {
-    turn.plannedStop =
-        turn.plannedStop.map(it ->
-            it.checkpoint() == Checkpoint.RUNNING
-                ? it.with(done ? Checkpoint.COMPLETED : Checkpoint.INCOMPLETE)
-                : it);
+  public static void checkpointEnded(NodeTurn turn, Outcome outcome) {
+    turn.plannedStop = turn.plannedStop.map(it -> it.with(it.checkpoint().orElse(outcome)));
   }
 
   public static void listed(NodeTurn turn, List<String> transactions) {

@@ -60,6 +60,18 @@ class RestartRulesTest {
   }
 
   @Test
+  void aStartThatContinuesAfterItsFailureIsAnsweredWithThatFailure() {
+    stop();
+    node.fail("the recovery is slow");
+    node.see(new Seen.Starting(Optional.empty(), true));
+    node.pass(TIMEOUT);
+    assertThat(node.answers())
+        .extracting(OperatorAnswer::text)
+        .containsExactly(
+            "PostgreSQL has not started again yet: startup as primary failed: the recovery is slow");
+  }
+
+  @Test
   void aFailedStopIsAnsweredAtOnce() {
     node.fail("it still runs");
     assertThat(node.answers())

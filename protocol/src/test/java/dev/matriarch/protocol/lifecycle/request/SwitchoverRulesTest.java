@@ -27,6 +27,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
@@ -207,8 +208,8 @@ class SwitchoverRulesTest {
   @Test
   void aFailedCheckpointLeavesThePrimaryRunning() {
     ask(TO_B, false);
-    checkpointEnds(false);
-    assertOver(failed("could not run a checkpoint. See the leader's log."));
+    node.take(new NodeInput.CheckpointEnded(node.now, new Outcome.Failed("too many clients")));
+    assertOver(failed("too many clients"));
     assertUndisturbed();
   }
 
@@ -316,7 +317,7 @@ class SwitchoverRulesTest {
     assertThat(node.answers()).isEmpty();
 
     checkpointEnds(false);
-    assertOver(failed("could not run a checkpoint. See the leader's log."));
+    assertOver(failed("the checkpoint before the shutdown has not completed in time"));
     assertUndisturbed();
   }
 

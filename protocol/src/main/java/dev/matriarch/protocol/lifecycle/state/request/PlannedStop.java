@@ -1,16 +1,25 @@
 package dev.matriarch.protocol.lifecycle.state.request;
 
+import dev.matriarch.protocol.postgres.Outcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The preparation for a stop of the leader's primary, until the request that needs it has ended.
  *
+ * @param checkpoint the one that runs while clients still write; empty until it has ended
  * @param checkpointUntil when the wait for the checkpoint ends
  * @param transactions the old ones that were last found, described for the operator
  */
 public record PlannedStop(
-    Cause cause, Checkpoint checkpoint, Duration checkpointUntil, List<String> transactions) {
+    Cause cause,
+    Optional<Outcome> checkpoint,
+    Duration checkpointUntil,
+    List<String> transactions) {
+  public static final Outcome.Failed LATE_CHECKPOINT =
+      new Outcome.Failed("the checkpoint before the shutdown has not completed in time");
+
   /** The request that needs the stop. */
   public enum Cause {
     /** It can be refused and has no deadline, so it need not risk a long shutdown checkpoint. */
@@ -31,16 +40,8 @@ public record PlannedStop(
     }
   }
 
-  /** The checkpoint that runs while clients still write. */
-  public enum Checkpoint {
-    RUNNING,
-    COMPLETED,
-    /** It has failed, or has reached its time limit. */
-    INCOMPLETE
-  }
-
-  public PlannedStop with(Checkpoint next) {
-    return new PlannedStop(cause, next, checkpointUntil, transactions);
+  public PlannedStop with(Outcome ended) {
+    return new PlannedStop(cause, Optional.of(ended), checkpointUntil, transactions);
   }
 
   public PlannedStop with(List<String> oldest) {

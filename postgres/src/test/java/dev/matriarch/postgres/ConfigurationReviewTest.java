@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -159,9 +161,19 @@ class ConfigurationReviewTest {
       restart(changed);
       assertThat(review.problems(changed, false).toString())
           .contains("started with the previous shared_preload_libraries", "\"gone\"");
+      try (var query = new StatusQuery(host.postgres::local, TestHost.PATIENCE)) {
+        configure(Map.of("shared_preload_libraries", "gone"), HBA);
+        PgFixture.eventually(() -> pendingRestart(query).size() == 1);
+        assertThat(configure(Map.of(), HBA)).isEmpty();
+        PgFixture.eventually(() -> pendingRestart(query).isEmpty());
+      }
     } finally {
       restart(host.dynamic());
     }
+  }
+
+  private static List<PendingParameter> pendingRestart(StatusQuery query) {
+    return ((StatusQuery.Answer.Answered) query.ask()).status().pendingRestart();
   }
 
   private void restart(DynamicSettings dynamic) {

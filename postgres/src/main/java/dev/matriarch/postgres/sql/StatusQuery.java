@@ -98,13 +98,17 @@ public final class StatusQuery implements AutoCloseable {
    * The command line overrides the files, so PostgreSQL does not flag those parameters as {@code
    * pending_restart}; they are compared here. ALTER SYSTEM is ignored for them, because the next
    * command line overrides it too.
+   *
+   * <p>PostgreSQL keeps the flag if a value is removed from the files before it has taken effect.
    */
   private static final String PENDING_RESTART =
       """
       SELECT s.name, s.setting, coalesce(f.setting, s.boot_val, '') FROM pg_settings s
         LEFT JOIN LATERAL (SELECT setting, sourcefile FROM pg_file_settings
-                            WHERE name = s.name ORDER BY seqno DESC LIMIT 1) f ON true
+                            WHERE lower(name) = lower(s.name) ORDER BY seqno DESC LIMIT 1) f ON true
        WHERE s.pending_restart
+             AND (f.setting IS NOT NULL OR s.source IN ('configuration file', 'command line')
+                                           AND s.setting IS DISTINCT FROM s.boot_val)
           OR s.source = 'command line' AND f.sourcefile NOT LIKE '%postgresql.auto.conf'
              AND CASE s.vartype WHEN 'bool' THEN f.setting::bool <> s.setting::bool
                                 ELSE f.setting <> s.setting END

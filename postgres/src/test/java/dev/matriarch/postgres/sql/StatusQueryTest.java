@@ -146,9 +146,14 @@ class StatusQueryTest {
     try (var query = query(node)) {
       assertThat(answered(query).pendingRestart()).isEmpty();
       node.execute("ALTER SYSTEM SET max_connections = 110");
+      // No file has another value for these, and the second has a computed default.
+      node.execute("ALTER SYSTEM SET shared_preload_libraries = auto_explain");
+      node.execute("ALTER SYSTEM SET wal_buffers = 77");
       node.execute("SELECT pg_reload_conf()");
-      PgFixture.eventually(() -> !answered(query).pendingRestart().isEmpty());
+      PgFixture.eventually(() -> answered(query).pendingRestart().size() == 3);
       node.execute("ALTER SYSTEM RESET max_connections");
+      node.execute("ALTER SYSTEM RESET shared_preload_libraries");
+      node.execute("ALTER SYSTEM RESET wal_buffers");
       node.execute("SELECT pg_reload_conf()");
       PgFixture.eventually(() -> answered(query).pendingRestart().isEmpty());
     }

@@ -23,13 +23,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
@@ -92,7 +93,7 @@ public record CopyServer(PostgresHost host, Path directory, int major, boolean i
       launch(settings, variables);
     }
     // At the end of a recovery, PostgreSQL reads earlier segments again.
-    var seen = new TreeSet<String>();
+    var furthest = "";
     while (true) {
       var server = RunningPostmaster.find(directory);
       if (server.isEmpty()) {
@@ -101,13 +102,15 @@ public record CopyServer(PostgresHost host, Path directory, int major, boolean i
       if (server.get().file().status() == PidFile.Status.READY) {
         return true;
       }
-      ServerProcesses.startup(server.get().process())
-          .flatMap(ProcessId::commandLine)
-          .flatMap(it -> SEGMENT.matcher(it).results().findFirst())
-          .ifPresent(it -> {
-            seen.add(it.group());
-            progress.accept(seen.last());
-          });
+      var segment =
+          ServerProcesses.startup(server.get().process())
+              .flatMap(ProcessId::commandLine)
+              .flatMap(it -> SEGMENT.matcher(it).results().findFirst())
+              .map(MatchResult::group);
+      if (segment.isPresent()) {
+        furthest = Collections.max(List.of(furthest, segment.get()));
+        progress.accept(furthest);
+      }
       Thread.sleep(POLL_EVERY);
     }
   }

@@ -160,10 +160,12 @@ public record ClusterRecord(
    * has settled the name for all members.
    */
   public Optional<NodeId> stoppedLeader() {
-    if (config.get(STOPPED_LEADER) instanceof String name && !name.isBlank() && isPaused()) {
-      return elected.isPresent() && !isHandedBack() ? elected : Optional.of(new NodeId(name));
+    if (systemIdentifier.isEmpty() || !isStop(config)) {
+      return Optional.empty();
     }
-    return Optional.empty();
+    return elected.isPresent() && !isHandedBack()
+        ? elected
+        : Optional.of(new NodeId(String.valueOf(config.get(STOPPED_LEADER))));
   }
 
   /** Whether the last leader may be running as a primary of the distribution's service. */
@@ -184,7 +186,7 @@ public record ClusterRecord(
 
   /** Whether a dynamic configuration stops the cluster. */
   public static boolean isStop(Map<String, Object> config) {
-    return isPause(config) && config.get(STOPPED_LEADER) instanceof String name && !name.isBlank();
+    return config.get(STOPPED_LEADER) instanceof String name && !name.isBlank() && isPause(config);
   }
 
   /** Whether a dynamic configuration sets {@code pause}, in any accepted spelling of true. */

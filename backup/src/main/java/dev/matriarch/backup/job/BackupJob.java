@@ -130,9 +130,8 @@ final class BackupJob {
     if (mismatch.isPresent()) {
       pgBackRest.write("stanza-upgrade", List.of(), _ -> {});
     }
-    if (mismatch.isPresent()
-        || format.needsFull()
-        || BackupRules.needsFull(stanza, repository.lineage(), request)) {
+    var lacksBase = BackupRules.needsFull(stanza, repository.lineage(), request);
+    if (mismatch.isPresent() || format.needsFull() || lacksBase) {
       options.add("--type=full");
     } else {
       request.type().ifPresent(it -> options.add("--type=" + it));
@@ -145,9 +144,10 @@ final class BackupJob {
         after.backups().stream()
             .filter(it -> !stanza.backups().contains(it))
             .reduce((_, last) -> last);
-    // The backups of the former data are the way back from an upgrade.
+    // The backups of the former data are the way back from an upgrade, and the older ones from a
+    // restore, which can abandon the newest.
     var expiryFailure =
-        taken.isPresent() && mismatch.isEmpty() && !isAutomatic
+        taken.isPresent() && mismatch.isEmpty() && !isAutomatic && !lacksBase
             ? expire(new ExpiryRules(after, repository.lineage(), taken.get()))
             : Optional.<String>empty();
     var checked = repository.check();

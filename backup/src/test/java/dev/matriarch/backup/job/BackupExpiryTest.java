@@ -3,7 +3,15 @@ package dev.matriarch.backup.job;
 import static dev.matriarch.backup.job.BackedUpServer.ALONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.backup.replay.CopyServer;
 import dev.matriarch.backup.repository.BackupRestore;
+import dev.matriarch.postgres.PgFixture;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.PgStop;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,11 +19,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The agent's backups of a server with a damaged page, which pgBackRest counts as successful. */
+/** Backups with a damaged page or of another timeline, which pgBackRest counts as successful. */
 @Tag("archive")
 class BackupExpiryTest {
   @TempDir private Path folder;
@@ -24,6 +33,56 @@ class BackupExpiryTest {
   @ValueSource(strings = {"2.33", "2.45", "newest"})
   void damagedBackupsExpireNoGoodOne(String version) throws IOException {
     BackedUpServer.run(Scenario.class, folder, version);
+  }
+
+  @Test
+  void aBackupDoesNotBuildOnThatOfAPromotedCopy() throws IOException {
+    BackedUpServer.run(PromotedCopy.class, folder, "2.45");
+  }
+
+  static final class PromotedCopy {
+    private PromotedCopy() {}
+
+    static void main(String[] arguments) throws Exception {
+      try (var server = BackedUpServer.start(arguments)) {
+        var first = server.good("full", ALONE);
+        server.good("full", ALONE);
+        backUpCopy(server);
+
+        assertThat(server.good("incr", ALONE)).endsWith("F");
+        assertThat(server.labels()).hasSize(4).startsWith(first);
+        assertThat(server.good("incr", ALONE)).endsWith("I");
+      }
+      System.out.println("passed");
+    }
+
+    private static void backUpCopy(BackedUpServer server) throws Exception {
+      var copy = server.newDirectory("copy");
+      var port = Integer.toString(FreePorts.next());
+      var pgBackRest = server.pgBackRest().with("pg1-path", copy.toString()).with("pg1-port", port);
+      var _ = pgBackRest.read("restore");
+      var tools = server.host().postgres.resources().tools().found().orElseThrow();
+      var start =
+          List.of(
+              tools.binaries().program("pg_ctl"),
+              "start",
+              "--pgdata=" + copy,
+              "--log=" + copy.resolve("log"),
+              "--options=--hot_standby=off --port=" + port);
+      PgFixture.assertDone(
+          new PgCommand(tools.user().switchTo(), start, pgBackRest.overrides())
+              .runToSuccess(TestHost.PATIENCE));
+      try {
+        TestHost.eventually(
+            "the promotion",
+            () ->
+                RunningPostmaster.find(copy).orElseThrow().file().status() == PidFile.Status.READY);
+        pgBackRest.write("backup", List.of("--type=full", "--no-expire-auto"), _ -> {});
+      } finally {
+        new CopyServer(server.host().postgres, copy, tools.binaries().version().major(), true)
+            .stop(PgStop.Mode.FAST);
+      }
+    }
   }
 
   record Scenario(BackedUpServer server) {

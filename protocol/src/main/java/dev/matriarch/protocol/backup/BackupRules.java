@@ -73,9 +73,10 @@ public final class BackupRules {
             .filter(it -> it.database().repository() == request.repository().orElse(1))
             .toList();
     var full = newestFirst.stream().filter(it -> it.summary().type().equals("full")).toList();
-    var isDifferential = request.type().equals(Optional.of("diff"));
-    return full.stream().anyMatch(it -> isGood(it, primary))
-        && Stream.of(full.getFirst(), (isDifferential ? full : newestFirst).getFirst())
+    var type = request.type().orElse("incr");
+    return !type.equals("full")
+        && full.stream().anyMatch(it -> isGood(it, primary))
+        && Stream.of(full.getFirst(), (type.equals("diff") ? full : newestFirst).getFirst())
             .anyMatch(it -> !primary.contains(it.lastSegment()));
   }
 

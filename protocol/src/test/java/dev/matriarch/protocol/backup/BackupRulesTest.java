@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class BackupRulesTest {
@@ -101,7 +100,7 @@ class BackupRulesTest {
 
   private static List<String> madeFull(Stanza.Backup... backups) {
     var stanza = new Stanza("main", List.of(OURS), List.of(backups), List.of());
-    return Stream.of("diff", "incr")
+    return BackupRequest.TYPES.stream()
         .filter(it ->
             BackupRules.needsFull(
                 stanza, PRIMARY, new BackupRequest(Optional.of(it), false)))

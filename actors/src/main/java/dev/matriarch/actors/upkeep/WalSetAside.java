@@ -46,14 +46,22 @@ record WalSetAside(PostgresHost host, Optional<ClusterRecord> known) {
     if (lastLed == 0) {
       return;
     }
-    var files = files(control);
+    UnarchivedWalRules.WalFiles files;
+    try {
+      files = files(control);
+    } catch (IOException e) {
+      // Lost WAL leaves no gap if there is no archive.
+      if (isArchivingOff()) {
+        return;
+      }
+      throw e;
+    }
     var size = control.walSegmentBytes();
     var archived =
         UnarchivedWalRules.archivedAsPrimary(files, lastLed, host.archiveGap().gaps(), size);
     var names = UnarchivedWalRules.toSetAside(files, lastLed);
     // Crash recovery leaves a status in any case. The lookup is slow, so it comes last.
-    if ((names.isEmpty() && archived.isEmpty())
-        || new ConfiguredArchiving(host).mode().equals("off")) {
+    if ((names.isEmpty() && archived.isEmpty()) || isArchivingOff()) {
       return;
     }
     var store = host.unarchivedWal();
@@ -67,6 +75,10 @@ record WalSetAside(PostgresHost host, Optional<ClusterRecord> known) {
     } catch (IOException e) {
       LOG.warn("could not record which WAL this member has archived: {}", e.toString());
     }
+  }
+
+  private boolean isArchivingOff() {
+    return new ConfiguredArchiving(host).mode().equals("off");
   }
 
   private void report(List<String> names, List<String> lost) {

@@ -2,6 +2,7 @@ package dev.matriarch.actors.upkeep;
 
 import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
@@ -11,6 +12,7 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.wal.WalOrigin;
 import dev.matriarch.protocol.status.backup.SegmentRange;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -35,6 +37,17 @@ class WalSetAsideTest {
 
       assertThat(host.postgres.unarchivedWal().directories()).isEmpty();
       assertThat(archived(host)).isEmpty();
+    }
+  }
+
+  @Test
+  void lostWalIsNoFailureWithoutArchiving() throws Exception {
+    try (var host = primary("")) {
+      host.postgres.stop(true);
+      Files.move(host.dataDir().resolve("pg_wal"), host.root().resolve("lost"));
+
+      assertThatNoException()
+          .isThrownBy(() -> new WalSetAside(host.postgres, Optional.empty()).run(true));
     }
   }
 

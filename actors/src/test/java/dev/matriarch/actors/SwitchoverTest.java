@@ -138,7 +138,8 @@ class SwitchoverTest {
           .isEqualTo(
               new OperatorAnswer(
                   Result.FAILED,
-                  "Switchover failed: could not run a checkpoint: ERROR: canceling statement due to user request"));
+                  "Switchover failed: could not run a checkpoint: ERROR: canceling statement due to"
+                      + " user request"));
       statement.execute("INSERT INTO t VALUES (2)");
     }
     thaw();

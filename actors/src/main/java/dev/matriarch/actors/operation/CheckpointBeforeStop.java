@@ -34,7 +34,10 @@ public final class CheckpointBeforeStop {
   public static void begin(PostgresHost host, Duration limit, NodeInbox inbox) {
     Consumer<Outcome> ended = how -> inbox.send(now -> new NodeInput.CheckpointEnded(now, how));
     BlockingWork.start(
-        "checkpoint", () -> run(host, limit, inbox), ended, e -> ended.accept(failed(e.toString())));
+        "checkpoint",
+        () -> run(host, limit, inbox),
+        ended,
+        e -> ended.accept(failed(e.toString())));
   }
 
   private static Outcome run(PostgresHost host, Duration limit, NodeInbox inbox) {

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * Looks for services that would start a PostgreSQL in the agent's data directory, or on its port,
- * at the next boot: those of Debian's postgresql-common, those of the RPMs, and Patroni. Also
- * looks for backup timers that are stopped.
+ * at the next boot: those of Debian's postgresql-common, those of the RPMs, and Patroni. Also looks
+ * for backup timers that are stopped.
  *
  * @param etc {@code /etc}
  */
@@ -86,7 +86,8 @@ record ServiceChecks(Path etc) {
     var stopped =
         Stream.of(units.split("\n\n"))
             .map(it -> it.lines().toList())
-            .filter(it -> it.contains("UnitFileState=enabled") && !it.contains("ActiveState=active"))
+            .filter(
+                it -> it.contains("UnitFileState=enabled") && !it.contains("ActiveState=active"))
             .flatMap(List::stream)
             .filter(it -> it.startsWith("Id="))
             .map(it -> it.substring("Id=".length()))

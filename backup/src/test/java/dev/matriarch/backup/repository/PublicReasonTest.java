@@ -14,7 +14,8 @@ class PublicReasonTest {
                 """
                 [FileOpenError] unable to load info file '/repo/backup.info' or '/repo/backup.info.copy':
                 FileOpenError: %s
-                HINT: backup.info cannot be opened and is required to perform a backup."""
+                HINT: backup.info cannot be opened and is required to perform a backup.\
+                """
                     .formatted(denied)))
         .contains(denied);
   }

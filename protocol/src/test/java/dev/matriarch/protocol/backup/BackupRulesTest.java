@@ -101,9 +101,8 @@ class BackupRulesTest {
   private static List<String> madeFull(Stanza.Backup... backups) {
     var stanza = new Stanza("main", List.of(OURS), List.of(backups), List.of());
     return BackupRequest.TYPES.stream()
-        .filter(it ->
-            BackupRules.needsFull(
-                stanza, PRIMARY, new BackupRequest(Optional.of(it), false)))
+        .filter(
+            it -> BackupRules.needsFull(stanza, PRIMARY, new BackupRequest(Optional.of(it), false)))
         .toList();
   }
 

@@ -68,7 +68,8 @@ class RestartRulesTest {
     assertThat(node.answers())
         .extracting(OperatorAnswer::text)
         .containsExactly(
-            "PostgreSQL has not started again yet: startup as primary failed: the recovery is slow");
+            "PostgreSQL has not started again yet: startup as primary failed: the recovery is"
+                + " slow");
   }
 
   @Test

@@ -61,6 +61,7 @@ class BackupExpiryTest {
       var port = Integer.toString(FreePorts.next());
       var pgBackRest = server.pgBackRest().with("pg1-path", copy.toString()).with("pg1-port", port);
       var _ = pgBackRest.read("restore");
+      Files.writeString(copy.resolve("pg_hba.conf"), "host all all 127.0.0.1/32 trust\n");
       var tools = server.host().postgres.resources().tools().found().orElseThrow();
       var start =
           List.of(

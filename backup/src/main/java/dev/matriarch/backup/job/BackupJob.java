@@ -3,7 +3,6 @@ package dev.matriarch.backup.job;
 import dev.matriarch.backup.repository.InstalledPgBackRest;
 import dev.matriarch.backup.repository.Meter;
 import dev.matriarch.backup.repository.PgBackRest;
-import dev.matriarch.postgres.data.InaccessibleFiles;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.backup.BackupRules;
@@ -98,26 +97,12 @@ final class BackupJob {
       ended = new Result(true, backUp());
       LOG.info("backup {} is complete", ended.text());
     } catch (IOException | SQLException | InterruptedException | RuntimeException e) {
-      ended = new Result(false, canceled.orElseGet(() -> explained(RepositoryWatch.reason(e))));
+      ended = new Result(false, canceled.orElseGet(() -> RepositoryWatch.reason(e)));
       LOG.warn("could not take a backup: {}", ended.text());
       repository.checkSoon();
     } finally {
       result = Optional.of(ended);
     }
-  }
-
-  /** The public part of pgBackRest's error has no path. */
-  private String explained(String reason) {
-    if (!reason.contains("Permission denied")) {
-      return reason;
-    }
-    var dataDir = pgBackRest.host().dataDir();
-    var files = new InaccessibleFiles(dataDir, OsUser.of(dataDir).switchTo());
-    return files.find().stream()
-        .filter(it -> !it.isReadable())
-        .findFirst()
-        .map(it -> "%s. Run `matriarch doctor`. %s".formatted(files.describe(it), reason))
-        .orElse(reason);
   }
 
   private Stanza readOrCreateStanza() throws IOException {
@@ -145,7 +130,8 @@ final class BackupJob {
     if (mismatch.isPresent()) {
       pgBackRest.write("stanza-upgrade", List.of(), _ -> {});
     }
-    if (mismatch.isPresent() || format.needsFull()) {
+    var lacksBase = BackupRules.needsFull(stanza, repository.lineage(), request);
+    if (mismatch.isPresent() || format.needsFull() || lacksBase) {
       options.add("--type=full");
     } else {
       request.type().ifPresent(it -> options.add("--type=" + it));
@@ -158,9 +144,10 @@ final class BackupJob {
         after.backups().stream()
             .filter(it -> !stanza.backups().contains(it))
             .reduce((_, last) -> last);
-    // The backups of the former data are the way back from an upgrade.
+    // The backups of the former data are the way back from an upgrade, and the older ones from a
+    // restore, which can abandon the newest.
     var expiryFailure =
-        taken.isPresent() && mismatch.isEmpty() && !isAutomatic
+        taken.isPresent() && mismatch.isEmpty() && !isAutomatic && !lacksBase
             ? expire(new ExpiryRules(after, repository.lineage(), taken.get()))
             : Optional.<String>empty();
     var checked = repository.check();

@@ -47,7 +47,7 @@ record ArchiveChecks(AgentUser account) {
             ARCHIVE.unknown(
                 "archiving was not checked: PostgreSQL is not running", HostChecks.AFTER_START));
       }
-      return findings;
+      return List.copyOf(findings);
     }
     try (var connection =
         PgConnection.local(settings).open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
@@ -58,7 +58,7 @@ record ArchiveChecks(AgentUser account) {
       if (isOn(parameters)) {
         findings.add(Sql.row(connection, ARCHIVER, ArchiveChecks::archiver));
       }
-      return findings;
+      return List.copyOf(findings);
     } catch (SQLException e) {
       return List.of(
           ARCHIVE.unknown(

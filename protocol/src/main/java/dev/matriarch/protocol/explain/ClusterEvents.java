@@ -77,7 +77,7 @@ public final class ClusterEvents {
     if (!old.pendingRestart() && after.pendingRestart()) {
       events.add(node + " has a pending restart");
     }
-    return events;
+    return List.copyOf(events);
   }
 
   private static String on(MemberStatus member) {

@@ -151,7 +151,7 @@ public final class SettingsExchange implements ClusterTrial.Others {
     var known = view.get();
     var leader = known.flatMap(LeaderComparison::comparableLeader);
     if (leader.isEmpty()) {
-      comparison.forget();
+      comparison.forget(known.flatMap(NodeView::leader).equals(Optional.of(self)));
       return;
     }
     var reply = ask(leader.get(), id -> new Inquiry(id, self));

@@ -339,6 +339,7 @@ class SettingsExchangeTest {
         .asString()
         .contains("ICU", "the extension hstore", "the library hstore", "(leader: 99)")
         .doesNotContain("citext");
+    assertThat(LeaderComparison.missingSoftware(found)).isEmpty();
   }
 
   @Test
@@ -357,6 +358,33 @@ class SettingsExchangeTest {
     }
 
     assertThat(found.all()).singleElement().asString().contains("locale xx_XX.UTF-8 is missing");
+    comparison.forget(false);
+    assertThat(LeaderComparison.missingSoftware(found)).as("without a leader").isPresent();
+    comparison.forget(true);
+    assertThat(found.all()).isEmpty();
+  }
+
+  @Test
+  void aLibraryThatADatabaseUsesAndTheHostLacksIsMissingSoftware() throws Exception {
+    var own = new ProfileQuery(b.postgres).read(b.dynamic());
+    var software = new HashMap<>(own.software());
+    software.put("the library absent", "installed");
+    var leader =
+        new ServerProfile(
+            own.parameters(), own.exempt(), own.rules(), own.memberAddresses(), software);
+    var found = new Problems();
+    var comparison = new LeaderComparison(b.postgres, found);
+    b.execute("CREATE FUNCTION public.needy() RETURNS int LANGUAGE sql AS 'SELECT 1'");
+    try {
+      b.execute("UPDATE pg_proc SET probin = '$libdir/absent' WHERE proname = 'needy'");
+
+      comparison.compare(leader, b.dynamic(), true, Duration.ZERO);
+      comparison.compare(leader, b.dynamic(), true, Duration.ZERO);
+    } finally {
+      b.execute("DROP FUNCTION public.needy");
+    }
+
+    assertThat(LeaderComparison.missingSoftware(found)).get().asString().contains("library absent");
   }
 
   private void reload(String workMem) throws Exception {

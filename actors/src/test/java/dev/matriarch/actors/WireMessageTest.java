@@ -540,7 +540,8 @@ class WireMessageTest {
                         Optional.of("no keeper"),
                         Optional.of("no stanza"),
                         Optional.of("0123456789abcdef"),
-                        Optional.of("2.54.2"))),
+                        Optional.of("2.54.2"),
+                        Optional.empty())),
                 Optional.of(STORE),
                 Optional.of(1),
                 Optional.of(

@@ -3,6 +3,7 @@ package dev.matriarch.actors.server;
 import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
 import dev.matriarch.actors.operation.Operations;
+import dev.matriarch.actors.settings.LeaderComparison;
 import dev.matriarch.actors.upkeep.AheadWatch;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.CollationWatch;
@@ -227,7 +228,8 @@ public final class LocalServer {
         addresses.failure(),
         archiveAccess.failure(),
         archiveAccess.keyFingerprint(),
-        archiveAccess.pgBackRestVersion());
+        archiveAccess.pgBackRestVersion(),
+        LeaderComparison.missingSoftware(problems));
   }
 
   public int archivedTimeline() {

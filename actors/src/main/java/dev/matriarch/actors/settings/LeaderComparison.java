@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,7 +37,8 @@ public final class LeaderComparison {
     SOFTWARE(
         "software",
         "Install the same packages on all members. Indexes on text can give wrong results with"
-            + " another collation version.");
+            + " another collation version."),
+    MISSING_SOFTWARE("software", "Install the same packages and locales on all members.");
 
     private final String noun;
     private final String advice;
@@ -44,6 +46,10 @@ public final class LeaderComparison {
     Aspect(String noun, String advice) {
       this.noun = noun;
       this.advice = advice;
+    }
+
+    String subject() {
+      return (this == MISSING_SOFTWARE ? "missing " : "different ") + noun;
     }
   }
 
@@ -81,7 +87,9 @@ public final class LeaderComparison {
     var locales = query.missingLocales();
     if (!locales.isEmpty()) {
       // The search below could not connect to their databases.
-      report(Aspect.SOFTWARE, locales.stream().map("the locale %s is missing"::formatted).toList());
+      report(
+          Aspect.MISSING_SOFTWARE,
+          locales.stream().map("the locale %s is missing"::formatted).toList());
       return;
     }
     var software = own.softwareDifferences(leader);
@@ -91,7 +99,16 @@ public final class LeaderComparison {
       searchAt = now.plus(PAUSE_PER_DATABASE.multipliedBy(databases.size()));
     }
     software.keySet().retainAll(used);
+    var missing = new TreeMap<>(software);
+    missing.keySet().removeAll(own.software().keySet());
+    software.keySet().removeAll(missing.keySet());
+    report(Aspect.MISSING_SOFTWARE, List.copyOf(missing.values()));
     report(Aspect.SOFTWARE, List.copyOf(software.values()));
+  }
+
+  /** What a database uses and this standby lacks, worded to follow the member's name. */
+  public static Optional<String> missingSoftware(Problems problems) {
+    return problems.about(Aspect.MISSING_SOFTWARE.subject());
   }
 
   /** What the last comparison has found, confirmed or not. For any thread. */
@@ -99,8 +116,11 @@ public final class LeaderComparison {
     return previous.values().stream().flatMap(List::stream).collect(Collectors.toSet());
   }
 
-  public void forget() {
-    Stream.of(Aspect.values()).forEach(it -> report(it, List.of()));
+  /** A standby remembers missing software, because the choice of the next leader depends on it. */
+  public void forget(boolean isLeader) {
+    Stream.of(Aspect.values())
+        .filter(it -> isLeader || it != Aspect.MISSING_SOFTWARE)
+        .forEach(it -> report(it, List.of()));
   }
 
   /** A difference must be seen twice, because a change reaches the members at different times. */
@@ -111,7 +131,7 @@ public final class LeaderComparison {
     var text =
         "differs from the leader in its %s: %s".formatted(aspect.noun, String.join("; ", lasting));
     problems.report(
-        "different " + aspect.noun,
+        aspect.subject(),
         Optional.of(ConditionCode.MEMBERS_DIFFER.of(text).advise(aspect.advice))
             .filter(_ -> !lasting.isEmpty()));
   }

@@ -9,6 +9,7 @@ public enum Preference {
   /** The loss of a slot cannot be repaired. */
   LOGICAL_SLOTS("it would keep more logical slots"),
   VIRTUAL_IP("it can hold the virtual IP"),
+  SOFTWARE("it has the software that the databases use"),
   ARCHIVE("it can archive WAL"),
   REPLAY("it has less WAL to replay");
 

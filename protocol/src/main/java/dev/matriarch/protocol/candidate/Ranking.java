@@ -154,6 +154,8 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
       case LOGICAL_SLOTS -> !one.observed().readySlots().containsAll(other.observed().readySlots());
       case VIRTUAL_IP ->
           duties.addressFailure().isPresent() && otherDuties.addressFailure().isEmpty();
+      case SOFTWARE ->
+          duties.missingSoftware().isPresent() && otherDuties.missingSoftware().isEmpty();
       case ARCHIVE -> duties.archiveFailure().isPresent() && otherDuties.archiveFailure().isEmpty();
       case REPLAY -> overtakes(other.observed(), one.observed());
     };

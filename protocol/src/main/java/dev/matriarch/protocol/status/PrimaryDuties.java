@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.status.text.DisplayText;
 import java.util.List;
 import java.util.Optional;
@@ -12,13 +13,15 @@ import java.util.stream.Stream;
  *
  * @param backupKey the fingerprint of the key with which it would encrypt backups
  * @param pgBackRest the version of that program, if backups are configured
+ * @param missingSoftware a locale, extension or library that a database uses and the host lacks
  */
 public record PrimaryDuties(
     boolean hasVirtualIp,
     Optional<String> addressFailure,
     Optional<String> archiveFailure,
     Optional<String> backupKey,
-    Optional<String> pgBackRest) {
+    Optional<String> pgBackRest,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> missingSoftware) {
 
   public static final PrimaryDuties NONE =
       new PrimaryDuties(false, Optional.empty(), Optional.empty());
@@ -26,12 +29,19 @@ public record PrimaryDuties(
   public PrimaryDuties {
     addressFailure = addressFailure.map(DisplayText::shortened);
     archiveFailure = archiveFailure.map(DisplayText::shortened);
+    missingSoftware = missingSoftware.map(DisplayText::shortened);
   }
 
-  /** Without a backup key and pgBackRest. */
+  /** Without a backup key, pgBackRest and missing software. */
   public PrimaryDuties(
       boolean hasVirtualIp, Optional<String> addressFailure, Optional<String> archiveFailure) {
-    this(hasVirtualIp, addressFailure, archiveFailure, Optional.empty(), Optional.empty());
+    this(
+        hasVirtualIp,
+        addressFailure,
+        archiveFailure,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
   }
 
   @JsonIgnore
@@ -41,9 +51,11 @@ public record PrimaryDuties(
 
   /** The failures of the duties that {@code other} does not fail as well. */
   public List<String> failuresBeyond(PrimaryDuties other) {
-    return Stream.concat(
-            addressFailure.filter(_ -> other.addressFailure.isEmpty()).stream(),
-            archiveFailure.filter(_ -> other.archiveFailure.isEmpty()).stream())
+    return Stream.of(
+            addressFailure.filter(_ -> other.addressFailure.isEmpty()),
+            missingSoftware,
+            archiveFailure.filter(_ -> other.archiveFailure.isEmpty()))
+        .flatMap(Optional::stream)
         .toList();
   }
 }

@@ -202,7 +202,10 @@ class RankingTest {
         new PrimaryDuties(
             true,
             lacks.contains(Preference.VIRTUAL_IP) ? Optional.of("no address") : Optional.empty(),
-            lacks.contains(Preference.ARCHIVE) ? Optional.of("no archive") : Optional.empty());
+            lacks.contains(Preference.ARCHIVE) ? Optional.of("no archive") : Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            lacks.contains(Preference.SOFTWARE) ? Optional.of("no locale") : Optional.empty());
     return standby(node, 200, lacks.contains(Preference.REPLAY) ? 100 : 200)
         .slots(lacks.contains(Preference.LOGICAL_SLOTS) ? slots() : slots("cdc"))
         .ability(

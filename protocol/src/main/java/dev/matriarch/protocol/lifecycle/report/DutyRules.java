@@ -23,11 +23,17 @@ public final class DutyRules {
                     Optional.of(it),
                     own.archiveFailure(),
                     own.backupKey(),
-                    own.pgBackRest()))
+                    own.pgBackRest(),
+                    own.missingSoftware()))
             .orElse(own);
     return node.followsSource()
         ? new PrimaryDuties(
-            false, Optional.empty(), Optional.empty(), own.backupKey(), own.pgBackRest())
+            false,
+            Optional.empty(),
+            Optional.empty(),
+            own.backupKey(),
+            own.pgBackRest(),
+            Optional.empty())
         : all;
   }
 

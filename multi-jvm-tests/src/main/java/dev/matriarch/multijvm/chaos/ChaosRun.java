@@ -92,8 +92,14 @@ public final class ChaosRun {
       } catch (AssertionError | RuntimeException e) {
         problems.add(text(e));
       }
+      cluster.refusal().ifPresent(problems::add);
       if (!problems.isEmpty()) {
         explain(cluster, roles);
+      }
+    } catch (AssertionError e) {
+      // Closing the cluster reports a refusal again, which must not hide the other problems.
+      if (!problems.contains(e.getMessage())) {
+        problems.add(text(e));
       }
     }
   }

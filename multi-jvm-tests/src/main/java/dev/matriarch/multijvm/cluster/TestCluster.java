@@ -536,12 +536,20 @@ public final class TestCluster implements AutoCloseable {
   public void close() {
     Runtime.getRuntime().removeShutdownHook(lastResort);
     end();
-    for (var node : nodes) {
-      var refusal = node.log().stream().filter(it -> it.contains(REFUSED)).findFirst();
-      if (refusal.isPresent()) {
-        throw new AssertionError("%s has logged: %s".formatted(node, refusal.get()));
-      }
+    var refusal = refusal();
+    if (refusal.isPresent()) {
+      throw new AssertionError(refusal.get());
     }
+  }
+
+  /** A refusal by the safety gate, if an agent has logged one. */
+  public Optional<String> refusal() {
+    return nodes.stream()
+        .flatMap(node ->
+            node.log().stream()
+                .filter(it -> it.contains(REFUSED))
+                .map(it -> "%s has logged: %s".formatted(node, it)))
+        .findFirst();
   }
 
   /**

@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.check.Rule;
+import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.os.Choice;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,7 +45,7 @@ class PlantedBugTest {
   @TempDir Path tree;
 
   @Test
-  void everyPatchFitsTheSources() throws IOException {
+  void everyPatchAppliesAndCompiles() throws IOException {
     for (var bug : bugs()) {
       for (var change : bug.patch().changes()) {
         var copy = tree.resolve(bug.name()).resolve(change.file());
@@ -54,7 +59,32 @@ class PlantedBugTest {
             .content()
             .isNotEqualTo(Files.readString(MODULE.resolveSibling(change.file())));
       }
+      assertThat(compilerErrors(bug)).as(bug.name()).isEmpty();
     }
+  }
+
+  /** Compiles only the patched files, against the distribution. */
+  private String compilerErrors(PlantedBug bug) throws IOException {
+    var sources =
+        bug.patch().changes().stream()
+            .map(it -> tree.resolve(bug.name()).resolve(it.file()).toString())
+            .filter(it -> it.endsWith(".java"))
+            .toList();
+    if (sources.isEmpty()) {
+      return "";
+    }
+    var classPath = new StringJoiner(":").add(System.getProperty("java.class.path"));
+    try (var jars = Files.list(MODULE.resolveSibling("deploy/target/matriarch/lib"))) {
+      jars.forEach(it -> classPath.add(it.toString()));
+    }
+    var words = Stream.of("-proc:none", "-cp", classPath.toString(), "-d", tree.toString());
+    var output = new StringWriter();
+    var writer = new PrintWriter(output);
+    var status =
+        ToolProvider.findFirst("javac")
+            .orElseThrow()
+            .run(writer, writer, Stream.concat(words, sources.stream()).toArray(String[]::new));
+    return status == 0 ? "" : "status %d: %s".formatted(status, output);
   }
 
   @Test
@@ -77,7 +107,7 @@ class PlantedBugTest {
     var checks =
         Stream.concat(
                 Stream.of(Rule.values()).map(Rule::sentence),
-                Stream.of("the whole cluster is still missing"))
+                Stream.of("the whole cluster is still missing", TestCluster.REFUSED.strip()))
             .toList();
     assertThat(bugs()).allSatisfy(bug -> assertThat(checks).containsAll(bug.foundBy()));
   }

@@ -152,6 +152,17 @@ final class DsnTest {
         .contains("statement_cache_mode=describe");
   }
 
+  @ParameterizedTest
+  @CsvSource({"jdbc, setTransactionIsolation", "jdbc, setSchema", "django, assume_role"})
+  void aStringForPgBouncerNamesTheDriversSessionSettings(String driver, String setting)
+      throws IOException {
+    var options = "--dbname shop --for " + driver;
+
+    assertThat(dsn(CLUSTER, ROUTES, options + " --route pooled").err()).contains(setting);
+    assertThat(dsn(CLUSTER, ROUTES, options + " --pgbouncer 6432").err()).contains(setting);
+    assertThat(dsn(CLUSTER, ROUTES, options + " --route direct").err()).doesNotContain(setting);
+  }
+
   private static String pgBouncer(boolean keepsStatements) {
     return """
     "pgbouncer": ["open"], "pgbouncer_processes": [{"version": "1.24.1", "prepared_statements": %s}],

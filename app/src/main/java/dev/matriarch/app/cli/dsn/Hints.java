@@ -14,6 +14,12 @@ final class Hints {
           + " --for, or else --route direct: through PgBouncer, PHP's PDO and Perl's DBD::Pg can"
           + " report a commit that was rolled back.";
 
+  private static final String JDBC_SESSION_SETTINGS =
+      "through PgBouncer, setTransactionIsolation, setSchema and currentSchema can lose updates or"
+          + " write into another schema, without an error. If the application sets an isolation"
+          + " level or a schema, also through HikariCP or Spring's @Transactional, use --route"
+          + " direct.";
+
   private static final String HOST_LIST =
       "while the first host is dead, each new connection waits for the connect timeout, and Ruby"
           + " pg 1.4, psycopg before 3.1.13, asyncpg and pgx 4 do not connect at all.";
@@ -81,7 +87,12 @@ final class Hints {
                       + " graphile-worker do. Give them --route direct.")
               .filter(_ -> to.losesNamedStatements());
       case PGX -> Optional.of("this URL is for pgx 5. For version 4, use --for pgx4.");
-      case JDBC, PSYCOPG, SQLALCHEMY, DJANGO, ASYNCPG, PGX4 -> Optional.empty();
+      case JDBC -> Optional.of(JDBC_SESSION_SETTINGS);
+      case DJANGO ->
+          Optional.of(
+              "through PgBouncer, the role of assume_role applies to other clients instead. With"
+                  + " that option, use --route direct.");
+      case PSYCOPG, SQLALCHEMY, ASYNCPG, PGX4 -> Optional.empty();
     };
   }
 }

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.backup.ExpiryRules;
 import dev.matriarch.protocol.backup.FirstBackup;
 import dev.matriarch.protocol.backup.FormatRules;
+import dev.matriarch.protocol.backup.LabelZone;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.status.backup.BackupReport;
@@ -17,6 +18,8 @@ import dev.matriarch.protocol.status.backup.BackupReport.Result;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -137,7 +140,9 @@ final class BackupJob {
       request.type().ifPresent(it -> options.add("--type=" + it));
     }
     request.repository().ifPresent(it -> options.add("--repo=" + it));
-    pgBackRest.write("backup", options, copied);
+    pgBackRest
+        .withVariable("TZ", LabelZone.of(stanza.labels(), Instant.now(), ZoneId.systemDefault()))
+        .write("backup", options, copied);
 
     var after = pgBackRest.info();
     var taken =

@@ -87,8 +87,12 @@ public record PgBackRest(
 
   /** With another value for an option, such as {@code process-max}. */
   public PgBackRest with(String option, String value) {
+    return withVariable(variable(option), value);
+  }
+
+  public PgBackRest withVariable(String name, String value) {
     var all = new HashMap<>(overrides);
-    all.put(variable(option), value);
+    all.put(name, value);
     return new PgBackRest(member, stanza, all);
   }
 

@@ -33,6 +33,7 @@ final class PublicReason {
               "unable to verify certificate presented by '[\\w.:\\[\\] ()-]+'" + CAUSE,
               "unable to find hostname '[\\w.-]+' in certificate",
               "unexpected control version = \\d+",
+              "new backup label '[\\dFDI_-]+' is not later than latest backup label '[\\w.-]+'",
               // These errors quote only paths, versions and positions: a mismatch of the archive,
               // the backups or the server, a duplicate in the archive, a stop file, and a link.
               "(?<=ERROR: \\[0(44|45|51|58|62|70)]: )\\P{Cntrl}{1,500}",

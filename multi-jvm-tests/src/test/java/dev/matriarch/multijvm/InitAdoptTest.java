@@ -146,6 +146,17 @@ class InitAdoptTest {
     assertThat(first.operate("member", "remove", "node4", dir, "--force"))
         .contains("- host all all %s/32 scram-sha-256".formatted(added));
     assertThat(first.operate("show-config")).isEqualTo(replaced);
+
+    // Like an interrupted "member remove", "remove" changes only the member list.
+    var interrupted = cluster.node(2);
+    interrupted.crash();
+    cluster.awaitHealthy(List.of(first, lost));
+    cluster.awaitQuorum(first, 1);
+    first.operate("remove", interrupted.name(), "--force");
+    assertThat(first.operate("member", "remove", interrupted.name(), dir, "--force"))
+        .contains("no longer a member", "Revoked the certificates of " + interrupted.name());
+    assertThat(first.operate("show-config")).doesNotContain(interrupted.place().host() + "/32");
+    assertThat(first.operate("member", "remove", "node4", dir, "--force")).doesNotContain("pg_hba");
   }
 
   private void awaitAdoption() {

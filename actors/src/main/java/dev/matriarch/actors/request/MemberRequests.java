@@ -56,7 +56,7 @@ public record MemberRequests(
             .collect(Collectors.toSet());
     var policy = new MemberPolicy(record.get(), book.known(), running, book.announced());
     var change = policy.change(request);
-    var done = done(change.list().addresses());
+    var done = done(policy.members(request));
     policy
         .obstacle(request)
         .or(() -> routingClash(request))

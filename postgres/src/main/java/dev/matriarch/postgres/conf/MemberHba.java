@@ -171,7 +171,7 @@ public final class MemberHba {
   }
 
   /** One text for all spellings of a single host's address. */
-  private static String normalized(String address) {
+  public static String normalized(String address) {
     var mask = address.contains(":") ? "/128| (?i:ffff:?){8}" : "/32| 255.255.255.255";
     return HbaRule.literal(address.replaceFirst("(%s)$".formatted(mask), ""))
         .map(InetAddress::getHostAddress)

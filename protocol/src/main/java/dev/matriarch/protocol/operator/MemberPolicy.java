@@ -12,9 +12,11 @@ import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.slot.SlotNames;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -33,7 +35,7 @@ public record MemberPolicy(
 
   /** The refusal, or empty if the change may be proposed. {@code BUSY} may pass within seconds. */
   public Optional<OperatorAnswer> obstacle(MemberRequest request) {
-    return (request.kind() == Kind.ADD ? notAddable(request) : notSpare(request.member()))
+    return (request.kind() == Kind.ADD ? notAddable(request) : notSpare(request))
         .or(() -> clash(request))
         .or(() -> olderAgent(request.member()))
         .map(OperatorAnswer::notPossible)
@@ -47,6 +49,25 @@ public record MemberPolicy(
             .or(() -> addressOf(request.member()))
             .filter(_ -> request.kind() != Kind.REMOVE);
     return known.change(request.member(), address, record.term());
+  }
+
+  /**
+   * The members after the change. The dry run of a repeated removal adds the removed member, at its
+   * last address, which the command needs for its remaining steps.
+   */
+  public Map<NodeId, Endpoint> members(MemberRequest request) {
+    var members = new TreeMap<>(change(request).list().addresses());
+    removedFrom(request)
+        .filter(_ -> request.dryRun())
+        .ifPresent(it -> members.put(request.member(), it));
+    return members;
+  }
+
+  /** The member's last address, if the request repeats its removal. */
+  private Optional<Endpoint> removedFrom(MemberRequest request) {
+    return Optional.ofNullable(known.list().former().get(request.member()))
+        .filter(_ -> request.kind() == Kind.REMOVE && known.list().hasRemoved(request.member()))
+        .map(List::getLast);
   }
 
   /** An addition can be repeated until the member has joined. */
@@ -71,8 +92,11 @@ public record MemberPolicy(
                 .formatted(names(pending)));
   }
 
-  private Optional<String> notSpare(NodeId member) {
-    if (addressOf(member).isEmpty() && !record.voterNodes().contains(member)) {
+  private Optional<String> notSpare(MemberRequest request) {
+    var member = request.member();
+    if (addressOf(member).isEmpty()
+        && !record.voterNodes().contains(member)
+        && removedFrom(request).isEmpty()) {
       return Optional.of(
           "member \"%s\" does not exist. Members: %s."
               .formatted(member, names(known.members().keySet())));

@@ -67,6 +67,25 @@ class MemberPolicyTest {
   }
 
   @Test
+  void aRemovalCanBeRepeatedAndTheDryRunNamesTheLastAddress() {
+    var member = new NodeId("d");
+    assertThat(ask(Kind.ADD, "d", "first")).isEmpty();
+    assertThat(ask(Kind.SET_ADDRESS, "d", "last")).isEmpty();
+    assertThat(dryRunOfRemoval(member)).containsOnlyKeys(A, B, C);
+    assertThat(ask(Kind.REMOVE, "d", "")).isEmpty();
+
+    assertThat(ask(Kind.REMOVE, "d", "")).as("repeated").isEmpty();
+    assertThat(dryRunOfRemoval(member)).containsEntry(member, new Endpoint("last", 7400));
+    assertThat(ask(Kind.REPLACE, "d", "last")).contains("does not exist");
+    assertThat(known.members()).containsOnlyKeys(A, B, C);
+  }
+
+  private Map<NodeId, Endpoint> dryRunOfRemoval(NodeId member) {
+    return new MemberPolicy(Bench.record(5, A, 3), known, running, announced)
+        .members(new MemberRequest(Kind.REMOVE, member, Optional.empty(), true));
+  }
+
+  @Test
   void anAgentThatMayBeOlderPreventsTheFirstChange() {
     announced.remove(C);
     assertThat(ask(Kind.ADD, "d", "d")).contains("c runs an older version");

@@ -40,10 +40,7 @@ record HbaUpdate(
     // The host of a witness may have lines as a client.
     var wasWitness = isWitness(cluster, name);
     var others =
-        addresses(
-            members.entrySet().stream()
-                .filter(it -> !it.getKey().equals(name) && !isWitness(cluster, it.getKey()))
-                .map(it -> it.getValue().host()));
+        withPostgres(cluster, members.entrySet().stream().filter(it -> !it.getKey().equals(name)));
     var arriving =
         addresses(
             change.address().stream()
@@ -86,6 +83,30 @@ record HbaUpdate(
         after.stream().filter(it -> !lines.contains(it) && MemberHba.trustsHost(it)).toList();
     after.removeAll(withheld);
     return new HbaUpdate(lines, after, withheld, MemberHba.lookalikes(after, members));
+  }
+
+  /** For a member that is already removed, and was at {@code last}. */
+  static HbaUpdate afterRemoval(AgentClient agents, Map<String, Endpoint> members, Endpoint last) {
+    return afterRemoval(
+        lines(TargetCluster.settings(agents, List.of())),
+        withPostgres(agents.cluster(), members.entrySet().stream()),
+        MemberHba.addresses(last.host()));
+  }
+
+  /**
+   * Only the lines of a member are removed, and no other host is taken for the removed one: its
+   * lines may be gone already, and it may have been a witness.
+   */
+  static HbaUpdate afterRemoval(List<String> lines, List<String> others, List<String> last) {
+    var strangers = MemberHba.lookalikes(lines, others);
+    var leaving = last.stream().filter(it -> strangers.contains(MemberHba.normalized(it))).toList();
+    return of(lines, others, Optional.of(leaving).filter(it -> !it.isEmpty()), List.of());
+  }
+
+  private static List<String> withPostgres(
+      ClusterReport cluster, Stream<Map.Entry<String, Endpoint>> members) {
+    return addresses(
+        members.filter(it -> !isWitness(cluster, it.getKey())).map(it -> it.getValue().host()));
   }
 
   private static boolean isWitness(ClusterReport cluster, String name) {

@@ -45,7 +45,8 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
   }
 
   /**
-   * Returns the members as they would be, and changes nothing.
+   * Returns the members as they would be, and changes nothing. For a repeated removal they include
+   * the removed member, at its last address.
    *
    * @throws CliFailure if the leader would refuse
    */

@@ -48,6 +48,7 @@ final class RemoveMemberCommand extends ChangeCommand {
     try (var agents = agents()) {
       var change = new MemberChange(agents, Kind.REMOVE, name, Optional.empty());
       var members = change.check();
+      var removedFrom = Optional.ofNullable(members.remove(name));
       var remaining = members.keySet();
       var written = directory.orElseGet(() -> Path.of(agents.cluster().scope()));
       var clients = ClientUpdate.before(Kind.REMOVE, name, members, agents, written);
@@ -55,7 +56,15 @@ final class RemoveMemberCommand extends ChangeCommand {
       if (remaining.size() == 2 && !usesEtcd) {
         err().println("warning: " + SettingsWarnings.TWO_MEMBERS);
       }
-      var hba = HbaUpdate.of(change, members, false);
+      removedFrom.ifPresent(_ ->
+          out()
+              .println(
+                  "%s is no longer a member. This repeats the other steps of its removal."
+                      .formatted(name)));
+      var hba =
+          removedFrom
+              .map(it -> HbaUpdate.afterRemoval(agents, members, it))
+              .orElseGet(() -> HbaUpdate.of(change, members, false));
       hba.announce(out());
       var advice = NodeCountAdvice.of(agents, remaining, name, false);
       consent.require(

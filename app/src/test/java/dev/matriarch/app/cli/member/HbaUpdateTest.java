@@ -34,6 +34,19 @@ class HbaUpdateTest {
   }
 
   @Test
+  void aRepeatedRemovalTakesOnlyTheLinesThatTheMemberHasLeft() {
+    var ofWitness =
+        Stream.concat(lines(1, 2).stream(), Stream.of("host app app 10.0.0.3/32 md5")).toList();
+
+    assertThat(HbaUpdate.afterRemoval(lines(1, 2, 3, 7), hosts(1, 2), hosts(3)).after())
+        .isEqualTo(lines(1, 2, 7));
+    assertThat(HbaUpdate.afterRemoval(lines(1, 2, 7), hosts(1, 2), hosts(3)).after())
+        .isEqualTo(lines(1, 2, 7));
+    assertThat(HbaUpdate.afterRemoval(ofWitness, hosts(1, 2), hosts(3)).after())
+        .isEqualTo(ofWitness);
+  }
+
+  @Test
   void aMemberThatANetworkAdmitsIsNotTakenForAnotherHost() {
     var lines =
         Stream.concat(

@@ -25,6 +25,7 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.StatusBuilder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -309,6 +310,30 @@ class SettingsExchangeTest {
     assertThat(compare(comparison)).isEmpty();
   }
 
+  @Test
+  void userNameMapsAreComparedAlsoWithAMissingFile() throws Exception {
+    assumeTrue(Integer.parseInt(a.query("SHOW server_version_num")) >= 150_000, "before 15");
+    var comparison = new LeaderComparison(b.postgres, problems);
+    var leaders = a.dataDir().resolve("pg_ident.conf");
+    var own = b.dataDir().resolve("pg_ident.conf");
+    var lines = Files.readString(leaders);
+    var aside = Files.move(own, own.resolveSibling("aside"));
+    try {
+      Files.writeString(leaders, "admins daemon postgres\n");
+      assertThat(compare(comparison)).isEmpty();
+      assertThat(compare(comparison))
+          .singleElement()
+          .asString()
+          .endsWith("pg_ident.conf: line 1 of the leader's file is missing");
+      Files.writeString(own, "# The same.\nadmins  daemon  postgres\n");
+      PgFixture.own(own);
+      assertThat(compare(comparison)).isEmpty();
+    } finally {
+      Files.writeString(leaders, lines);
+      Files.move(aside, own, StandardCopyOption.REPLACE_EXISTING);
+    }
+  }
+
   /** The servers share one installation, so the leader's other versions are made up. */
   @Test
   void softwareDiffersOnlyIfADatabaseUsesIt() throws Exception {
@@ -318,7 +343,12 @@ class SettingsExchangeTest {
     software.replaceAll((name, version) -> name.matches(".*(hstore|citext|ICU)") ? "99" : version);
     var leader =
         new ServerProfile(
-            own.parameters(), own.exempt(), own.rules(), own.memberAddresses(), software);
+            own.parameters(),
+            own.exempt(),
+            own.rules(),
+            own.memberAddresses(),
+            software,
+            own.maps());
     var found = new Problems();
     var comparison = new LeaderComparison(b.postgres, found);
     comparison.compare(leader, b.dynamic(), true, Duration.ZERO);

@@ -633,13 +633,26 @@ class WireMessageTest {
             Set.of("port"),
             List.of(new ServerProfile.Rule(1, "", 7)),
             Set.of("192.0.2.1"),
-            Map.of("ICU", "1"));
+            Map.of("ICU", "1"),
+            Optional.of(List.of(new ServerProfile.Rule(2, "", 8))));
     assertThat(
             List.of(
                 new SettingsExchange.Trial(1, A, "{}"),
                 new SettingsExchange.Inquiry(2, A),
                 new SettingsExchange.Reply(3, List.of("no"), Optional.of(profile))))
         .allSatisfy(it -> assertThat(roundTrip(it)).isEqualTo(it));
+  }
+
+  @Test
+  void theProfileOfAnOlderAgentArrivesWithoutMaps() throws IOException {
+    var profile =
+        new ServerProfile(Map.of(), Set.of(), List.of(), Set.of(), Map.of(), Optional.empty());
+    var sent = new SettingsExchange.Reply(3, List.of(), Optional.of(profile));
+    var cbor = new CBORMapper();
+    var tree = cbor.readTree(bytes(sent));
+    ((ObjectNode) tree.findParent("software")).remove("maps");
+
+    assertThat(arrived(sent, cbor.writeValueAsBytes(tree))).isEqualTo(sent);
   }
 
   @Test

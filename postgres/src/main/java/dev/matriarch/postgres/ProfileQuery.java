@@ -63,6 +63,13 @@ public record ProfileQuery(PostgresHost host) {
       """
           .formatted(ServerProfile.RULES_MAX);
 
+  private static final String MAPS =
+      """
+      SELECT line_number, NULL, hashtext((map_name, sys_name, pg_username)::text)
+      FROM pg_ident_file_mappings WHERE map_name IS NOT NULL LIMIT %d
+      """
+          .formatted(ServerProfile.RULES_MAX / 2);
+
   private static final String FILES =
       """
       SELECT 'the extension ' || name, default_version FROM pg_available_extensions
@@ -128,8 +135,20 @@ public record ProfileQuery(PostgresHost host) {
           exempt,
           Sql.rows(connection, RULES, ProfileQuery::rule),
           memberAddresses(),
-          software);
+          software,
+          maps(connection));
     }
+  }
+
+  private static Optional<List<ServerProfile.Rule>> maps(Connection connection)
+      throws SQLException {
+    if (connection.getMetaData().getDatabaseMajorVersion() < 15) {
+      return Optional.empty();
+    }
+    // The server runs without the file, but the view fails.
+    var size =
+        Sql.value(connection, "SELECT size FROM pg_stat_file(current_setting('ident_file'), true)");
+    return Optional.of(size.isEmpty() ? List.of() : Sql.rows(connection, MAPS, ProfileQuery::rule));
   }
 
   /** The locales of databases that this host lacks. PostgreSQL refuses all sessions in those. */

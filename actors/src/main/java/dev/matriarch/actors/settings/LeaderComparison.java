@@ -33,6 +33,9 @@ public final class LeaderComparison {
     RULES(
         "pg_hba.conf",
         "Put the same lines into postgresql.pg_hba for all members, or copy the file."),
+    MAPS(
+        "pg_ident.conf",
+        "Put the same lines into postgresql.pg_ident in each member's file, or copy the file."),
     SOFTWARE(
         "software",
         "Install the same packages on all members. Indexes on text can give wrong results with"
@@ -76,6 +79,7 @@ public final class LeaderComparison {
   public void compare(ServerProfile leader, DynamicSettings dynamic, boolean mayLead, Duration now)
       throws SQLException {
     var own = query.read(dynamic);
+    report(Aspect.MAPS, mayLead ? own.mapDifferences(leader) : List.of());
     report(Aspect.PARAMETERS, mayLead ? own.parameterDifferences(leader) : List.of());
     report(Aspect.RULES, mayLead ? own.ruleDifferences(leader) : List.of());
     var locales = query.missingLocales();

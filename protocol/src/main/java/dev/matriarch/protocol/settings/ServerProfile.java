@@ -3,6 +3,7 @@ package dev.matriarch.protocol.settings;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -16,20 +17,23 @@ import java.util.stream.Stream;
  * @param exempt the parameters that may differ on this member
  * @param memberAddresses those of all members, as this one resolves them
  * @param software the version of each extension, library and collation provider
+ * @param maps the lines of {@code pg_ident.conf}; unknown to an older agent, and before PostgreSQL
+ *     15
  */
 public record ServerProfile(
     Map<String, String> parameters,
     Set<String> exempt,
     List<Rule> rules,
     Set<String> memberAddresses,
-    Map<String, String> software) {
+    Map<String, String> software,
+    Optional<List<Rule>> maps) {
   public static final String HIDDEN = "#";
 
   /** Limits the size of the message. */
   public static final int RULES_MAX = 2000;
 
   /**
-   * A rule of {@code pg_hba.conf}.
+   * A rule of {@code pg_hba.conf} or {@code pg_ident.conf}.
    *
    * @param host its address if that is a single host's, or else an empty string
    */
@@ -67,14 +71,22 @@ public record ServerProfile(
   public List<String> ruleDifferences(ServerProfile leader) {
     var own = sharedRules(leader);
     var theirs = leader.sharedRules(this);
-    var found =
-        Stream.concat(
-                linesOnlyIn(theirs, own).map("line %d of the leader's file is missing"::formatted),
-                linesOnlyIn(own, theirs).map("line %d is not in the leader's file"::formatted))
-            .toList();
+    var found = lineDifferences(own, theirs);
     return found.isEmpty() && !hashes(own).equals(hashes(theirs))
         ? List.of("the lines are in another order")
         : found;
+  }
+
+  /** A sentence for each. The order of these lines has no effect. */
+  public List<String> mapDifferences(ServerProfile leader) {
+    return maps.flatMap(own -> leader.maps.map(it -> lineDifferences(own, it))).orElse(List.of());
+  }
+
+  private static List<String> lineDifferences(List<Rule> own, List<Rule> leaders) {
+    return Stream.concat(
+            linesOnlyIn(leaders, own).map("line %d of the leader's file is missing"::formatted),
+            linesOnlyIn(own, leaders).map("line %d is not in the leader's file"::formatted))
+        .toList();
   }
 
   /** The lower limit cuts two long lists at the same rule. */

@@ -100,6 +100,15 @@ class InitAdoptTest {
     assertThat(cluster.nodes())
         .extracting(it -> local(it, SETTINGS))
         .containsOnly("Asia/Tokyo 7MB 1");
+
+    // The host's system is reinstalled, and its data survives.
+    first.crash();
+    assertThatThrownBy(() -> installInto(first, "reinstalled"))
+        .hasMessageContainingAll("already running", "member replace " + first.name());
+    cluster.others(first).forEach(JvmNode::crash);
+    assertThatThrownBy(() -> installInto(first, "reinstalled"))
+        .hasMessageContainingAll(
+            "has adopted this server before", "member replace " + first.name());
   }
 
   @Test
@@ -185,6 +194,13 @@ class InitAdoptTest {
         """);
   }
 
+  private String installInto(JvmNode node, String etc) {
+    var source = Initialized.directory(cluster).resolve(node.name());
+    return node.launch(
+            List.of("install", "--force", "--to=" + node.folder().resolve(etc), "" + source))
+        .require();
+  }
+
   private void install(String... options) {
     var directory = Initialized.directory(cluster);
     var init =
@@ -199,8 +215,7 @@ class InitAdoptTest {
         .contains(first.place().postgres());
     for (var node : cluster.nodes()) {
       var etc = node.folder().resolve("etc");
-      node.launch(List.of("install", "--force", "--to=" + etc, "" + directory.resolve(node.name())))
-          .require();
+      installInto(node, "etc");
       node.edit(_ ->
           UncheckedFiles.read(etc.resolve("matriarch.yml"))
               .replace(first.folder().toString(), node.folder().toString())

@@ -11,12 +11,14 @@ import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.app.setup.host.HostPlan;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * What {@code init --adopt} tells {@code install}. It is not installed.
@@ -58,13 +60,20 @@ public record AdoptionFile(
     return new ObjectMapper().valueToTree(this).toPrettyString() + "\n";
   }
 
+  /** Whether these are the settings of the member whose server is adopted. */
+  public boolean isSource(AgentSettings settings) {
+    return settings.name().equals(new NodeId(member));
+  }
+
   /**
    * Checks this host before its first installation.
    *
+   * @param clusterRuns whether a leader runs PostgreSQL; asked only on the adopted server's host
    * @return the handover, if this is the adopted server's member
    */
-  public Optional<ServerHandover> prepare(HostPlan plan, AgentSettings settings) {
-    var isSource = settings.name().equals(new NodeId(member));
+  public Optional<ServerHandover> prepare(
+      HostPlan plan, AgentSettings settings, BooleanSupplier clusterRuns) {
+    var isSource = isSource(settings);
     if (isSource != HostAddresses.include(host)) {
       throw new CliFailure(
           "the folder of %s is for another host (the server to adopt is %s at %s); nothing was changed. Install each folder on its own host."
@@ -73,6 +82,11 @@ public record AdoptionFile(
     if (!isSource) {
       settings.postgresql().ifPresent(it -> needs.prepare(plan, it));
       return Optional.empty();
+    }
+    if (clusterRuns.getAsBoolean()) {
+      throw new CliFailure(
+          "cluster %s is already running, and this folder is only for the adoption; nothing was changed. %s"
+              .formatted(settings.scope(), replacement()));
     }
     var postgres = settings.postgresql().orElseThrow();
     var words =
@@ -85,7 +99,7 @@ public record AdoptionFile(
                 "user",
                 postgres.superuser().username()));
     postgres.superuser().password().ifPresent(it -> words.put("password", it));
-    var server = AdoptableServer.of(ServerLogin.of(new Dsn(words), postgres.binDir()));
+    var server = AdoptableServer.of(login(new Dsn(words), postgres));
     AdoptableServer.require(
         settings.bootstrap().systemIdentifier().equals(Optional.of(server.systemIdentifier())),
         "it has other data than \"init --adopt\" found. To replace the host of a running cluster,"
@@ -95,5 +109,21 @@ public record AdoptionFile(
         "its parameters or pg_hba.conf have changed since \"init --adopt\". Undo the change and"
             + " repeat it later with edit-config, or start again with init.");
     return Optional.of(new ServerHandover(server, settings, plan));
+  }
+
+  /** The cluster may exist although no leader has answered. */
+  private ServerLogin login(Dsn dsn, PostgresSettings postgres) {
+    try {
+      return ServerLogin.of(dsn, postgres.binDir());
+    } catch (CliFailure e) {
+      throw new CliFailure(
+          "%s\nIf the cluster has adopted this server before, that does not apply. %s"
+              .formatted(e.getMessage(), replacement()));
+    }
+  }
+
+  private String replacement() {
+    return "Do not run PostgreSQL on this host's old data. Move that away, run \"matriarch member replace %s\" on another member, and install the folder that it writes."
+        .formatted(member);
   }
 }

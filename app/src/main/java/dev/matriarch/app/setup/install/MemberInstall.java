@@ -49,6 +49,7 @@ public final class MemberInstall {
   private final S3Keys keys;
   private final BackupKeyFile backupKey;
   private final BiFunction<AgentSettings, MemberFolder, ClusterFacts> facts;
+  private Optional<ClusterFacts> known = Optional.empty();
 
   MemberInstall(
       Installation installation,
@@ -127,7 +128,11 @@ public final class MemberInstall {
     if (isFirst && adoption.isPresent()) {
       AgentState.of(settings).requireNoRecord();
     }
-    var handover = adoption.filter(_ -> isFirst).flatMap(it -> it.prepare(plan, settings));
+    var handover =
+        adoption
+            .filter(_ -> isFirst)
+            .flatMap(it ->
+                it.prepare(plan, settings, () -> cluster(settings, source).major().isPresent()));
     var retirement =
         settings
             .postgresql()
@@ -217,7 +222,7 @@ public final class MemberInstall {
     if (isNew) {
       setup.prepareDataDirectory();
     }
-    var cluster = facts.apply(settings, source);
+    var cluster = cluster(settings, source);
     if (folder.isPresent()) {
       // The file names no other member with etcd, and none that was added later.
       requireOwnHost(settings, cluster.hosts());
@@ -230,6 +235,12 @@ public final class MemberInstall {
           setup.prepareServices(it, s3.isPresent(), pgBouncer, replacesMember);
           new BackupSetup(plan, settings).prepareKey(it.backup(), key.isPresent());
         });
+  }
+
+  /** Asks only once, because that adds to the plan. */
+  private ClusterFacts cluster(AgentSettings settings, MemberFolder source) {
+    known = known.or(() -> Optional.of(facts.apply(settings, source)));
+    return known.orElseThrow();
   }
 
   private static void requireOwnHost(AgentSettings settings, Map<String, String> hosts) {

@@ -127,7 +127,7 @@ final class AdoptedServerTest {
         sed -i /synchronous/d etc/15/main/conf.d/app.conf
         pg_ctl stop -D data; pg_ctl start -D etc/15/main -l log
         """);
-    assertThat(file.prepare(plan, settings)).isPresent();
+    assertThat(file.prepare(plan, settings, () -> false)).isPresent();
   }
 
   @Test
@@ -261,7 +261,7 @@ final class AdoptedServerTest {
     var original = HostPlan.textOf(main);
     var file = file(adoption, settings);
     for (var attempt = 0; attempt < 2; attempt++) {
-      file.prepare(plan, settings).orElseThrow().moveConfiguration();
+      file.prepare(plan, settings, () -> false).orElseThrow().moveConfiguration();
       login.value("SELECT pg_reload_conf()");
     }
     assertThat(plan.changes())
@@ -295,12 +295,14 @@ final class AdoptedServerTest {
     var other = settings(adoption, MEMBERS.getLast());
     var file = file(adoption, own);
 
-    assertThatThrownBy(() -> file.prepare(plan, other)).hasMessageContaining("on its own host");
+    assertThatThrownBy(() -> file.prepare(plan, other, () -> false))
+        .hasMessageContaining("on its own host");
     assertThatThrownBy(() -> file.needs().prepare(plan, other.postgresql().orElseThrow()))
         .hasMessageContainingAll(
             "extensions: rare", "locales: xx_XX", "empty tablespace directories");
     shell("echo ' \nnew' >>etc/15/main/users; touch .s.PGSQL.1.lock");
-    assertThatThrownBy(() -> file.prepare(plan, own)).hasMessageContaining("have changed");
+    assertThatThrownBy(() -> file.prepare(plan, own, () -> false))
+        .hasMessageContaining("have changed");
     assertThatThrownBy(() -> ServerLogin.onlySocket(List.of(folder), Optional.empty()))
         .hasMessageContaining("several");
     if (login.major() >= 16) {

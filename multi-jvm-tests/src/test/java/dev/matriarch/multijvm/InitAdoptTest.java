@@ -78,6 +78,7 @@ class InitAdoptTest {
     startServer();
     var started = local(first, "SELECT pg_postmaster_start_time()");
     install();
+    assertThat(installInto(first, "etc")).as("repeated").contains("matriarch restart trial");
 
     first.start();
     cluster.await(

@@ -162,6 +162,11 @@ public final class MemberInstall {
               .formatted(settings.name(), settings.scope(), target.path()));
       changeUnits();
       handover.ifPresent(it -> installation.say(it.nextSteps(start && it.awaitAdoption())));
+      if (!isFirst && adoption.filter(it -> it.isSource(settings)).isPresent()) {
+        installation.say(
+            "If \"matriarch list\" shows a pending restart after the adoption, run:\n  matriarch restart %s %s"
+                .formatted(settings.scope(), settings.name()));
+      }
       sayNextSteps(source);
     };
   }

@@ -2,6 +2,7 @@ package dev.matriarch.app;
 
 import dev.matriarch.app.agent.Agent;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -12,6 +13,8 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
+    // The host's locale would translate the JDBC driver's messages, and change digits and case.
+    Locale.setDefault(Locale.US);
     if (args.length == 2 && args[0].equals("run") && args[1].matches("[^-@].*")) {
       System.exit(Agent.run(Optional.of(Path.of(args[1]))));
     }

@@ -78,6 +78,7 @@ class InitAdoptTest {
     startServer();
     var started = local(first, "SELECT pg_postmaster_start_time()");
     install();
+    assertThat(installInto(first, "etc")).as("repeated").contains("matriarch restart trial");
 
     first.start();
     cluster.await(
@@ -100,6 +101,15 @@ class InitAdoptTest {
     assertThat(cluster.nodes())
         .extracting(it -> local(it, SETTINGS))
         .containsOnly("Asia/Tokyo 7MB 1");
+
+    // The host's system is reinstalled, and its data survives.
+    first.crash();
+    assertThatThrownBy(() -> installInto(first, "reinstalled"))
+        .hasMessageContainingAll("already running", "member replace " + first.name());
+    cluster.others(first).forEach(JvmNode::crash);
+    assertThatThrownBy(() -> installInto(first, "reinstalled"))
+        .hasMessageContainingAll(
+            "has adopted this server before", "member replace " + first.name());
   }
 
   @Test
@@ -146,6 +156,17 @@ class InitAdoptTest {
     assertThat(first.operate("member", "remove", "node4", dir, "--force"))
         .contains("- host all all %s/32 scram-sha-256".formatted(added));
     assertThat(first.operate("show-config")).isEqualTo(replaced);
+
+    // Like an interrupted "member remove", "remove" changes only the member list.
+    var interrupted = cluster.node(2);
+    interrupted.crash();
+    cluster.awaitHealthy(List.of(first, lost));
+    cluster.awaitQuorum(first, 1);
+    first.operate("remove", interrupted.name(), "--force");
+    assertThat(first.operate("member", "remove", interrupted.name(), dir, "--force"))
+        .contains("no longer a member", "Revoked the certificates of " + interrupted.name());
+    assertThat(first.operate("show-config")).doesNotContain(interrupted.place().host() + "/32");
+    assertThat(first.operate("member", "remove", "node4", dir, "--force")).doesNotContain("pg_hba");
   }
 
   private void awaitAdoption() {
@@ -174,6 +195,13 @@ class InitAdoptTest {
         """);
   }
 
+  private String installInto(JvmNode node, String etc) {
+    var source = Initialized.directory(cluster).resolve(node.name());
+    return node.launch(
+            List.of("install", "--force", "--to=" + node.folder().resolve(etc), "" + source))
+        .require();
+  }
+
   private void install(String... options) {
     var directory = Initialized.directory(cluster);
     var init =
@@ -188,8 +216,7 @@ class InitAdoptTest {
         .contains(first.place().postgres());
     for (var node : cluster.nodes()) {
       var etc = node.folder().resolve("etc");
-      node.launch(List.of("install", "--force", "--to=" + etc, "" + directory.resolve(node.name())))
-          .require();
+      installInto(node, "etc");
       node.edit(_ ->
           UncheckedFiles.read(etc.resolve("matriarch.yml"))
               .replace(first.folder().toString(), node.folder().toString())

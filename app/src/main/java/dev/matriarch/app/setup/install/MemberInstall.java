@@ -49,6 +49,7 @@ public final class MemberInstall {
   private final S3Keys keys;
   private final BackupKeyFile backupKey;
   private final BiFunction<AgentSettings, MemberFolder, ClusterFacts> facts;
+  private Optional<ClusterFacts> known = Optional.empty();
 
   MemberInstall(
       Installation installation,
@@ -127,7 +128,11 @@ public final class MemberInstall {
     if (isFirst && adoption.isPresent()) {
       AgentState.of(settings).requireNoRecord();
     }
-    var handover = adoption.filter(_ -> isFirst).flatMap(it -> it.prepare(plan, settings));
+    var handover =
+        adoption
+            .filter(_ -> isFirst)
+            .flatMap(it ->
+                it.prepare(plan, settings, () -> cluster(settings, source).major().isPresent()));
     var retirement =
         settings
             .postgresql()
@@ -157,6 +162,11 @@ public final class MemberInstall {
               .formatted(settings.name(), settings.scope(), target.path()));
       changeUnits();
       handover.ifPresent(it -> installation.say(it.nextSteps(start && it.awaitAdoption())));
+      if (!isFirst && adoption.filter(it -> it.isSource(settings)).isPresent()) {
+        installation.say(
+            "If \"matriarch list\" shows a pending restart after the adoption, run:\n  matriarch restart %s %s"
+                .formatted(settings.scope(), settings.name()));
+      }
       sayNextSteps(source);
     };
   }
@@ -217,7 +227,7 @@ public final class MemberInstall {
     if (isNew) {
       setup.prepareDataDirectory();
     }
-    var cluster = facts.apply(settings, source);
+    var cluster = cluster(settings, source);
     if (folder.isPresent()) {
       // The file names no other member with etcd, and none that was added later.
       requireOwnHost(settings, cluster.hosts());
@@ -230,6 +240,12 @@ public final class MemberInstall {
           setup.prepareServices(it, s3.isPresent(), pgBouncer, replacesMember);
           new BackupSetup(plan, settings).prepareKey(it.backup(), key.isPresent());
         });
+  }
+
+  /** Asks only once, because that adds to the plan. */
+  private ClusterFacts cluster(AgentSettings settings, MemberFolder source) {
+    known = known.or(() -> Optional.of(facts.apply(settings, source)));
+    return known.orElseThrow();
   }
 
   private static void requireOwnHost(AgentSettings settings, Map<String, String> hosts) {

@@ -229,7 +229,9 @@ public final class ArchiveWatch {
       if (duties.queuesSegments()) {
         changed |= queueSome(queue, queue.unqueued(primary.flushed(), settings.segmentBytes()));
       }
-      changed |= queue.queueHistoryFiles(primary.flushed().timeline(), foreign.numbers());
+      changed |=
+          queue.queueHistoryFiles(
+              primary.flushed().timeline(), foreign.numbers(), foreign::isAbsent);
       if (changed) {
         ArchiveCommands.wakeArchiver(host.dataDir());
       }

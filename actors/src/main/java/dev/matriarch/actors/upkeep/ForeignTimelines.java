@@ -47,6 +47,8 @@ public final class ForeignTimelines implements AutoCloseable {
   private final Problems problems;
   private final RepeatedCheck checks;
   private final NavigableSet<Integer> found = new ConcurrentSkipListSet<>();
+  private final Set<Integer> asked = new ConcurrentSkipListSet<>();
+  private final Set<Integer> absent = new ConcurrentSkipListSet<>();
   private volatile int highest;
 
   /** The cluster's timeline, if the archive has another server's history file for it. */
@@ -72,6 +74,15 @@ public final class ForeignTimelines implements AutoCloseable {
     return Set.copyOf(found);
   }
 
+  /**
+   * Whether the archive lacks a timeline that the cluster has skipped; a leader that this member
+   * never followed may have used it. False until the next check has looked. For any thread.
+   */
+  boolean isAbsent(int timeline) {
+    asked.add(timeline);
+    return absent.contains(timeline);
+  }
+
   /** Empty if no command for reading the archive is known. For any thread. */
   Optional<ArchiveReader> archive() {
     return archive;
@@ -90,7 +101,8 @@ public final class ForeignTimelines implements AutoCloseable {
                             new Source(it, node.dynamic(), host.settings()),
                             record.timeline(),
                             node.servesAsLeader())));
-    subject.ifPresentOrElse(it -> checks.run(now, () -> check(it)), () -> checks.suspend(now));
+    subject.ifPresentOrElse(
+        it -> checks.run(asked.size(), now, () -> check(it)), () -> checks.suspend(now));
     problems.report(
         ConditionCode.FOREIGN_TIMELINE,
         "foreign timeline",
@@ -122,6 +134,11 @@ public final class ForeignTimelines implements AutoCloseable {
       }
     }
     found.tailSet(last, false).clear();
+    for (int number : asked) {
+      if (!found.contains(number) && !absent.contains(number)) {
+        (read(number).isPresent() ? found : absent).add(number);
+      }
+    }
     if (current.isPrimary() && timeline > 1 && timeline != verified) {
       compare(timeline);
     }
@@ -168,6 +185,7 @@ public final class ForeignTimelines implements AutoCloseable {
     if (!selected.equals(archive)
         || source.filter(it -> it.systemIdentifier().equals(next.systemIdentifier())).isEmpty()) {
       found.clear();
+      absent.clear();
     }
     archive = selected;
     source = Optional.of(next);

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -126,9 +127,12 @@ public record ArchiveQueue(Path dataDir) {
    *
    * @param foreign timelines for which the archive has a history file already, which that of a
    *     skipped number must not replace
+   * @param isAbsent whether the archive is known to lack a timeline. The file of a skipped number
+   *     waits for that
    * @return whether any was queued
    */
-  public boolean queueHistoryFiles(int timeline, Set<Integer> foreign) throws IOException {
+  public boolean queueHistoryFiles(int timeline, Set<Integer> foreign, IntPredicate isAbsent)
+      throws IOException {
     for (var number : foreign) {
       if (number < timeline) {
         var _ = create(WalName.history(number), DONE);
@@ -138,9 +142,18 @@ public record ArchiveQueue(Path dataDir) {
     var files = names(wal(), WalName::isHistory, "");
     var added = false;
     for (var name : Inheritance.historyFilesToQueue(files, timeline, isArchived)) {
-      added |= hasNoStatus(name) && !has(name, DEFERRED) && fill(name) && add(name);
+      if (hasNoStatus(name)
+          && !has(name, DEFERRED)
+          && (!isPlaceholder(name) || isAbsent.test(WalName.timeline(name)))) {
+        added |= fill(name) && add(name);
+      }
     }
     return added;
+  }
+
+  private boolean isPlaceholder(String history) throws IOException {
+    var text = Files.readString(wal().resolve(history), StandardCharsets.ISO_8859_1);
+    return text.isEmpty() || text.equals(SKIPPED_TIMELINE);
   }
 
   /** Returns whether the history file has content. On a full disk, the segments go first. */

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.request;
 
 import dev.matriarch.backup.restore.BackupListing;
+import dev.matriarch.backup.restore.ClusterArchive;
 import dev.matriarch.backup.restore.DropSearch;
 import dev.matriarch.backup.restore.Dumps;
 import dev.matriarch.backup.restore.RestoreTests;
@@ -15,6 +16,7 @@ import dev.matriarch.protocol.operator.request.DropSearchRequest;
 import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.response.ArchiveEnd;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.replacement.DataAcceptance;
 import dev.matriarch.replacement.OwnAgent;
@@ -104,6 +106,11 @@ public final class DataRequests {
                           .map(it::start)
                           .orElseGet(OperatorAnswer::agentIsStarting)));
       case LIST -> read("list-backups", reply, it -> new BackupListing(it, agent.view()).json());
+      case ARCHIVE_END ->
+          read(
+              "check-archive",
+              reply,
+              it -> ResponseJson.write(ArchiveEnd.of(ClusterArchive.end(it, agent.view()))));
     }
   }
 

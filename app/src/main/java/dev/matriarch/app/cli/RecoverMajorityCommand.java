@@ -43,7 +43,8 @@ import picocli.CommandLine.Option;
     name = "recover-majority",
     description = {
       "Recover the cluster from this member after a majority of the members was lost permanently.",
-      "Commits that exist only on the lost members are lost. This member's agent must be stopped."
+      "Commits that this member lacks are lost; the command warns if the WAL archive has some."
+          + " This member's agent must be stopped."
     })
 public final class RecoverMajorityCommand extends ClusterCommand {
 
@@ -117,6 +118,14 @@ public final class RecoverMajorityCommand extends ClusterCommand {
                       + " nostream and failover_priority: 0 from its file.")
                   .formatted(settings.name()));
     }
+    if (hasData && !record.followsSource()) {
+      var dataDir = settings.postgresql().orElseThrow().dataDir();
+      dynamic
+          .backup()
+          .flatMap(
+              it -> new SurvivorArchive(settings.name().value(), dataDir, it.stanza()).warning())
+          .ifPresent(out()::println);
+    }
     if (settings.cluster().tls().isPresent()) {
       out()
           .println(
@@ -174,7 +183,7 @@ public final class RecoverMajorityCommand extends ClusterCommand {
         "Last reported WAL position: "
             + survivor.reported().map(it -> it + ", at the last election").orElse("unknown"));
     out.println(
-        "Commits are lost if they exist only on: "
+        "All commits that this member lacks are lost. They may exist on: "
             + others.stream().map(NodeId::value).collect(Collectors.joining(", ")));
     out.println(
         "If several members survived, recover from the one with the highest WAL position (see"

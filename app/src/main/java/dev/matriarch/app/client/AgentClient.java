@@ -94,6 +94,11 @@ public final class AgentClient implements AutoCloseable {
       this(status, text, Optional.empty());
     }
 
+    /** As from an older agent. */
+    public boolean isUnknownRequest() {
+      return status == 404 || status == 405 || status == 501;
+    }
+
     public boolean isRefusedWith(RefusalCode refusal) {
       var known = code.isPresent() ? RefusalCode.named(code.get()) : RefusalCode.ofOlderAgent(text);
       return status >= 400 && known.equals(Optional.of(refusal));

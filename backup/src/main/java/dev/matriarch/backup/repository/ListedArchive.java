@@ -4,6 +4,7 @@ import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.WalArchive;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.nio.charset.StandardCharsets;
@@ -122,6 +123,18 @@ public final class ListedArchive implements WalArchive {
   public Optional<Lsn> restorePoint(String name, Stream<String> segments) {
     return new RestorePointSearch(pgBackRest, this, databases.getFirst().systemIdentifier())
         .last(name, segments);
+  }
+
+  /** The end of the last segment of the highest timeline. */
+  public Optional<Position> end() {
+    return directoryNames()
+        .map(this::names)
+        .filter(it -> !it.isEmpty())
+        .findFirst()
+        .map(NavigableSet::last)
+        .map(it ->
+            new Position(
+                WalName.timeline(it), new Lsn(WalName.start(it, segmentBytes) + segmentBytes)));
   }
 
   /** When any server last wrote to the archive, by the repository's clock. */

@@ -8,6 +8,7 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.backup.ArchiveCoverage;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.restore.RestoreRules;
@@ -54,6 +55,13 @@ public record ClusterArchive(
             .orElse(DEFAULT_SEGMENT_BYTES);
     return new ClusterArchive(
         view, pgBackRest, stanza, own, new ListedArchive(pgBackRest, own, segmentBytes));
+  }
+
+  /** Empty without backups, and in a standby cluster, which writes no WAL of its own. */
+  public static Optional<Position> end(PostgresHost host, NodeView view) {
+    return view.settings().backup().isEmpty() || view.record().orElseThrow().followsSource()
+        ? Optional.empty()
+        : read(host, view).wal().end();
   }
 
   /** The archived segments of the current data after its oldest good backup, newest first. */

@@ -99,6 +99,8 @@ public final class ControlApi {
         // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
         inquiry("POST /doctor", (_, _) -> sources.doctor().get()),
         inquiry("POST /check-source", (_, _) -> ask(new SourceRequest(), ControlApi::plain)),
+        inquiry(
+            "POST /check-archive", (_, _) -> ask(BackupInspection.ARCHIVE_END, ControlApi::json)),
         inquiry("POST /list-backups", (_, _) -> ask(BackupInspection.LIST, ControlApi::json)),
         inquiry("POST /list-drops", optionalBody(it -> listDrops(it.path("from")))));
   }

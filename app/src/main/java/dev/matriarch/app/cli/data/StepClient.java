@@ -18,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
@@ -93,13 +92,9 @@ record StepClient(AgentClient agents, String path) {
   }
 
   static String refusal(Member member, AgentClient.Reply reply) {
-    return isTooOld(reply)
+    return reply.isUnknownRequest()
         ? "the agent of %s is too old. Upgrade it".formatted(member.name())
         : "%s: %s".formatted(member.name(), reply.text());
-  }
-
-  static boolean isTooOld(AgentClient.Reply reply) {
-    return Set.of(404, 405, 501).contains(reply.status());
   }
 
   /**

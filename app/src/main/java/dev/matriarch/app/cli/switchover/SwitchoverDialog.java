@@ -8,8 +8,10 @@ import dev.matriarch.app.client.Dialect;
 import dev.matriarch.app.client.Prompt;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.app.table.MemberListing;
+import dev.matriarch.protocol.backup.ArchivedCommits;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.operator.SwitchoverPolicy;
+import dev.matriarch.protocol.response.ArchiveEnd;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -73,6 +75,13 @@ record SwitchoverDialog(
     later.ifPresent(it -> body.put("scheduled_at", it));
     if (present.isPresent() && !dialect.isPatroni()) {
       warnOfArchiveGap(cluster, present.get(), chosen);
+    }
+    if (present.isEmpty() && !dialect.isPatroni()) {
+      chosen
+          .flatMap(cluster::member)
+          .filter(it -> !it.isUnreachable())
+          .flatMap(it -> archivedCommits(cluster, it, skipsFetch))
+          .ifPresent(out::println);
     }
     confirm(cluster, present, chosen, later);
     var executor =
@@ -182,6 +191,33 @@ record SwitchoverDialog(
             out.printf(
                 "Warning: %s. Let the archive catch up before you promote %s.%n",
                 SwitchoverPolicy.archiveWarning(it, leader), it));
+  }
+
+  /** The warning of a failover without a leader. */
+  private Optional<String> archivedCommits(
+      ClusterReport cluster, ClusterReport.Member candidate, boolean skipsFetch) {
+    var name = candidate.name();
+    try {
+      var reply =
+          agents.post(
+              AgentClient.addressOf(candidate),
+              "/check-archive",
+              Map.of(),
+              ArchivedCommits.TIMEOUT);
+      if (reply.status() != 200) {
+        return Optional.of(ArchivedCommits.doubt(name, reply.text()))
+            .filter(_ -> !reply.isUnknownRequest());
+      }
+      var promotedAt = ArchivedCommits.promotedAt(cluster, name, skipsFetch);
+      return reply
+          .as(ArchiveEnd.class)
+          .position()
+          .flatMap(it -> ArchivedCommits.warning(name, promotedAt, it));
+    } catch (CliFailure _) {
+      return Optional.of(
+          ArchivedCommits.doubt(
+              name, "no answer within %d s".formatted(ArchivedCommits.TIMEOUT.toSeconds())));
+    }
   }
 
   private void confirm(

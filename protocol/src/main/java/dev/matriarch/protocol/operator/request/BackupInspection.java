@@ -4,6 +4,8 @@ package dev.matriarch.protocol.operator.request;
 public enum BackupInspection implements OperatorRequest {
   /** Lists the backups, and the times that a restore can reach. */
   LIST,
+  /** Finds the end of the WAL archive. */
+  ARCHIVE_END,
   /** Starts a restore test, or joins the running one. */
   TEST
 }

@@ -150,6 +150,34 @@ class ArchiveOnlyStandbyTest {
     assertThat(foreign).isNotEmptyFile();
   }
 
+  /** As after recover-majority, whose record is already beyond the lost members' timelines. */
+  @Test
+  void aSkippedTimelineThatTheAgentHasNeverSeenKeepsItsHistoryFile() throws Exception {
+    var archive = TestPlace.directory("matriarch-actors");
+    Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
+    var parameters =
+        ", archive_mode: \"on\", archive_command: \"cp %%p %1$s/$$ && mv %1$s/$$ %1$s/%%f\", restore_command: \"cp %1$s/%%f %%p\""
+            .formatted(archive);
+    var a = agent("a", parameters, "");
+    var identifier = Optional.of(bootstrap(a));
+    var b = agent("b", parameters, "");
+    b.hears(new LeaseView.Theirs(A, a.record(1, A, 1, identifier)));
+    b.streams();
+    // Behind a missing number, so that only the promotion can come across it.
+    var history = "1\t0/9000000\tno recovery target specified";
+    var lost = Files.writeString(archive.resolve("00000003.history"), history);
+
+    kit.stop(a.supervisor);
+    a.host.postgres.stop(false);
+    b.leads(b.record(2, B, 5, identifier));
+
+    var last = archive.resolve("00000004.history");
+    TestHost.eventually("the last skipped number is archived", () -> Files.exists(last));
+    assertThat(archive.resolve("00000002.history")).content().contains("skipped");
+    assertThat(lost).hasContent(history);
+    TestInstance.run(Optional.empty(), "rm", "-rf", archive.toString());
+  }
+
   @Test
   void withoutRestoreCommandItKeepsStreamingAndReportsWhy() throws Exception {
     var a = agent("a", "", "");

@@ -8,8 +8,10 @@ import dev.matriarch.postgres.process.HbaTrial;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.StartTrial;
+import dev.matriarch.postgres.sql.RestoredState;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,13 +26,14 @@ public record StartCheck(PostgresHost host) {
 
   private static final String SESSION_LIBRARIES = "session_preload_libraries";
   private static final String VALIDATORS = "oauth_validator_libraries";
+  private static final String DEFAULT_ORIGINS = "10";
 
   /** Why a restart would fail; empty if no reason is known. */
   public Optional<String> ofRestart(DynamicSettings dynamic) {
     return host.resources()
         .tools()
         .found()
-        .flatMap(it -> failure(it, dynamic))
+        .flatMap(it -> failures(it, dynamic, RestoredState.of(host.local())).stream().findFirst())
         .or(this::invalidHba);
   }
 
@@ -44,8 +47,7 @@ public record StartCheck(PostgresHost host) {
         .found()
         .filter(_ -> !after.parameters().equals(before.parameters()))
         .flatMap(tools ->
-            failure(tools, after)
-                .filter(it -> !failure(tools, before).equals(Optional.of(it)))
+            newFailure(tools, before, after)
                 .map("postgresql.parameters: PostgreSQL would not start: "::concat)
                 .or(() -> missingSessionLibrary(tools, before, after)));
   }
@@ -61,11 +63,38 @@ public record StartCheck(PostgresHost host) {
         .map(it -> "postgresql.parameters.%s: %s".formatted(SESSION_LIBRARIES, it));
   }
 
-  private Optional<String> failure(Tools tools, DynamicSettings dynamic) {
+  private Optional<String> newFailure(Tools tools, DynamicSettings before, DynamicSettings after) {
+    var state = RestoredState.of(host.local());
+    var failures = failures(tools, after, state);
+    var known = failures.isEmpty() ? failures : failures(tools, before, state);
+    return failures.stream().filter(it -> !known.contains(it)).findFirst();
+  }
+
+  private List<String> failures(
+      Tools tools, DynamicSettings dynamic, Optional<RestoredState> state) {
     var role = new PgConf.ServerRole.Primary();
     var files = host.files();
-    return trial(tools)
-        .failure(files.parameters(tools, dynamic, role), files.onCommandLine(tools, dynamic, role));
+    var parameters = files.parameters(tools, dynamic, role);
+    var commandLine = files.onCommandLine(tools, dynamic, role);
+    var all = new ArrayList<String>();
+    trial(tools).failure(parameters, commandLine).ifPresent(all::add);
+    state.ifPresent(it -> all.addAll(it.obstacles(limits(tools, parameters, commandLine))));
+    return all;
+  }
+
+  /** From version 18, origins have a limit of their own, which any configuration file can set. */
+  private Map<String, String> limits(
+      Tools tools, Map<String, String> parameters, Map<String, String> commandLine) {
+    var version = tools.binaries().version();
+    var conf = new PgConf(ConfLocation.of(host.settings()), version);
+    var limits = new TreeMap<>(commandLine);
+    limits.computeIfAbsent(
+        version.traits().originsLimit(),
+        name ->
+            new SettingLookup(tools.binaries(), tools.user(), conf, name)
+                .with(parameters)
+                .orElse(DEFAULT_ORIGINS));
+    return limits;
   }
 
   StartTrial trial(Tools tools) {

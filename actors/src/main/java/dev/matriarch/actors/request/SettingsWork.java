@@ -25,7 +25,6 @@ import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
@@ -92,7 +91,7 @@ public record SettingsWork(
       case SettingsChange.Outdated(var why) -> new OperatorAnswer(Result.BUSY, why);
       case SettingsChange.Proposed proposed -> {
         var members = view.get().map(it -> it.members().values()).orElse(List.of());
-        var refused = new ArrayList<>(walLevelInUse(record, proposed));
+        var refused = new ArrayList<>(slotsWithoutDecoding(record, proposed));
         SitePolicy.refusal(
                 SynchronousKeys.policy(record.config()), proposed.settings().synchronous(), members)
             .ifPresent(refused::add);
@@ -190,27 +189,17 @@ public record SettingsWork(
   }
 
   /** Before 19, a logical slot needs {@code wal_level = logical}, or PostgreSQL does not start. */
-  private List<String> walLevelInUse(ClusterRecord record, SettingsChange.Proposed proposed) {
+  private List<String> slotsWithoutDecoding(
+      ClusterRecord record, SettingsChange.Proposed proposed) {
     var before = DynamicSettingsReader.read(record.config()).settings();
     if (decodes(proposed.settings()) || decodesOnDemand()) {
       return List.of();
     }
-    var configured =
-        proposed.settings().slots().logical().keySet().stream()
-            .filter(it -> decodes(before) || !before.slots().logical().containsKey(it))
-            .map(it ->
-                "slots.%s is not accepted: a logical slot requires postgresql.parameters.wal_level: logical before PostgreSQL 19"
-                    .formatted(it))
-            .toList();
-    if (!configured.isEmpty() || !decodes(before)) {
-      return configured;
-    }
-    return view.get().stream()
-        .flatMap(it -> SlotOverview.of(it).slots().stream())
-        .filter(it -> it.definition().isPresent() && !it.retainedBytes().isEmpty())
+    return proposed.settings().slots().logical().keySet().stream()
+        .filter(it -> decodes(before) || !before.slots().logical().containsKey(it))
         .map(it ->
-            "postgresql.parameters.wal_level must remain logical while the replication slot %s exists on %s. Drop the slot first."
-                .formatted(it.name(), it.retainedBytes().firstKey()))
+            "slots.%s is not accepted: a logical slot requires postgresql.parameters.wal_level: logical before PostgreSQL 19"
+                .formatted(it))
         .toList();
   }
 

@@ -48,6 +48,11 @@ public record ServerTraits(int major) {
     return major >= 19;
   }
 
+  /** The parameter that limits the number of replication origins. */
+  public String originsLimit() {
+    return major < 18 ? "max_replication_slots" : "max_active_replication_origins";
+  }
+
   /** Whether crash recovery can use syncfs(2), through {@code recovery_init_sync_method}. */
   public boolean canFlushFileSystems() {
     return major >= 14;

@@ -7,6 +7,7 @@ import dev.matriarch.actors.upkeep.CommitSettingsWatch;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.Severity;
@@ -59,6 +60,15 @@ class CommitSettingsTest {
       }
       watch.check();
       assertThat(problems.all()).isEmpty();
+
+      try (var worker = host.connect()) {
+        Sql.execute(worker, "SET application_name = 'pglogical apply 5:2875150205'");
+        watch.check();
+      }
+      assertThat(problems.all())
+          .singleElement()
+          .matches(it -> it.text().contains("pglogical subscription in database postgres"))
+          .matches(it -> it.severity() == Severity.WARNING);
     }
   }
 }

@@ -13,6 +13,7 @@ import dev.matriarch.protocol.sync.SyncMode;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -40,6 +41,16 @@ public final class CommitSettingsWatch {
        ORDER BY subname, rolname, datname LIMIT %d\
       """
           .formatted(REPORTED_MAX);
+
+  /**
+   * pglogical overrides synchronous_commit with off or local, and no catalog shows that. Its
+   * replication origin is no evidence, because that outlives a dropped extension or database.
+   */
+  private static final String PGLOGICAL =
+      """
+      SELECT DISTINCT quote_ident(datname) FROM pg_stat_activity
+       WHERE application_name LIKE 'pglogical apply %' AND datname IS NOT NULL ORDER BY 1\
+      """;
 
   private final PostgresHost host;
   private final Problems problems;
@@ -71,7 +82,9 @@ public final class CommitSettingsWatch {
     try (var connection =
         PgConnection.local(host.settings())
             .open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
-      report(Sql.rows(connection, LOWERED, CommitSettingsWatch::lowered));
+      var found = new ArrayList<>(Sql.rows(connection, PGLOGICAL, CommitSettingsWatch::pglogical));
+      found.addAll(Sql.rows(connection, LOWERED, CommitSettingsWatch::lowered));
+      report(found);
     }
   }
 
@@ -81,6 +94,16 @@ public final class CommitSettingsWatch {
           "synchronous_commit " + i,
           i < found.size() ? Optional.of(found.get(i)) : Optional.empty());
     }
+  }
+
+  private static Condition pglogical(ResultSet row) throws SQLException {
+    return ConditionCode.COMMITS_UNPROTECTED
+        .of(
+            "has a pglogical subscription in database %s, which does not wait for standbys, so a failover can lose its rows"
+                .formatted(row.getString(1)))
+        .advise(
+            "The provider would not send them again, and no setting prevents this. Replace it with"
+                + " CREATE SUBSCRIPTION ... WITH (synchronous_commit = on).");
   }
 
   /** A role's setting was chosen. That of a subscription is off unless it is set. */

@@ -109,7 +109,17 @@ public record SlotOverview(
     }
     return whyNotKept(slot, settings, all)
         .map(it -> new Verdict(State.NOT_KEPT, it))
+        .or(() -> unfinished(slot))
         .orElseGet(() -> copies(name, slot.isPhysical(), readyOn, awaited(slot, report.get())));
+  }
+
+  private static Optional<Verdict> unfinished(ReplicationSlot slot) {
+    return Optional.of(
+            new Verdict(
+                State.WAITING,
+                "its creation waits for older transactions; see pg_stat_activity and"
+                    + " pg_prepared_xacts"))
+        .filter(_ -> !slot.isPhysical() && slot.confirmed().isEmpty());
   }
 
   private Verdict missing(

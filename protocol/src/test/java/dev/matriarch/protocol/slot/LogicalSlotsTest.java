@@ -239,6 +239,30 @@ class LogicalSlotsTest {
         .isEqualTo(SlotSummary.State.LOST);
   }
 
+  @Test
+  void aSlotThatIsBeingCreatedWaitsForTransactionsAndNotForCopies() {
+    var decoding =
+        new ReplicationSlot.Decoding(
+            "shop", "pgoutput", false, false, Optional.empty(), Optional.empty());
+    var unfinished =
+        new ReplicationSlot(
+            "cdc",
+            true,
+            false,
+            PLAIN.restartLsn(),
+            false,
+            Optional.empty(),
+            true,
+            PLAIN.catalogXmin(),
+            false,
+            Optional.of(decoding));
+
+    var summary = overview(true, Set.of(), unfinished);
+
+    assertThat(summary.state()).isEqualTo(SlotSummary.State.WAITING);
+    assertThat(summary.reason()).contains("pg_prepared_xacts");
+  }
+
   private static SlotSummary overview(
       boolean defined, Set<String> ready, ReplicationSlot... ofLeader) {
     var members =

@@ -401,7 +401,12 @@ class SettingsExchangeTest {
     software.put("the library absent", "installed");
     var leader =
         new ServerProfile(
-            own.parameters(), own.exempt(), own.rules(), own.memberAddresses(), software, own.maps());
+            own.parameters(),
+            own.exempt(),
+            own.rules(),
+            own.memberAddresses(),
+            software,
+            own.maps());
     var found = new Problems();
     var comparison = new LeaderComparison(b.postgres, found);
     b.execute("CREATE FUNCTION public.needy() RETURNS int LANGUAGE sql AS 'SELECT 1'");

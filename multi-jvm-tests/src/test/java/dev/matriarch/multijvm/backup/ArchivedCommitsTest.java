@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -73,7 +74,7 @@ class ArchivedCommitsTest extends WithPgBackRest {
             List.of(
                 "init",
                 "copy",
-                "127.0.0.1",
+                "10.0.0.1",
                 "--from-backup",
                 "--stanza=main",
                 "--timeline=2",
@@ -106,8 +107,8 @@ class ArchivedCommitsTest extends WithPgBackRest {
     candidate.operate("restore", "--to", "latest", "--on", candidate.name());
     candidate.operate("restore", "--replace-data", "--ignore-unreachable", "--force");
 
-    assertThat(cluster.awaitHealthy(standbys)).isEqualTo(candidate);
-    standbys.forEach(it -> assertThat(it.query(ROWS)).containsExactly("1,2"));
+    assertThat(cluster.awaitPrimary(standbys, TestCluster.TIMEOUT)).isEqualTo(candidate);
+    standbys.forEach(it -> await("both rows", () -> it.tryQuery(ROWS).equals(Optional.of("1,2"))));
     assertThat(candidate.rest().post("/check-archive", "", TestCluster.TIMEOUT).body())
         .contains("\"timeline\"", "\"lsn\"");
   }

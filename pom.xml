@@ -63,7 +63,7 @@
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>
     <jgrapht.version>1.5.3</jgrapht.version>
-    <errorprone.version>2.54.0</errorprone.version>
+    <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <format.option>--dry-run</format.option>

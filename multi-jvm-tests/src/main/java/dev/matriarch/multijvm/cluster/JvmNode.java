@@ -25,6 +25,9 @@ import java.util.stream.Collectors;
 
 /** One node: the process of its agent, the guardian and the PostgreSQL that belong to it. */
 public final class JvmNode {
+  /** Begins the log line of an operation that the safety gate has refused. */
+  public static final String REFUSED = "a safety check refused the ";
+
   /** The guardian and the postmaster below it. */
   public record Guarded(long guardian, long postmaster) {}
 

@@ -33,9 +33,6 @@ import java.util.stream.Collectors;
  * target/cluster-logs}.
  */
 public final class TestCluster implements AutoCloseable {
-  /** Begins the log line of an operation that the safety gate has refused. */
-  public static final String REFUSED = "a safety check refused the ";
-
   /** The default timeout. Even on a busy machine it covers everything except a large clone. */
   public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -547,7 +544,7 @@ public final class TestCluster implements AutoCloseable {
     return nodes.stream()
         .flatMap(node ->
             node.log().stream()
-                .filter(it -> it.contains(REFUSED))
+                .filter(it -> it.contains(JvmNode.REFUSED))
                 .map(it -> "%s has logged: %s".formatted(node, it)))
         .findFirst();
   }

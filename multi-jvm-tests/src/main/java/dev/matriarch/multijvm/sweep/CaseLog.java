@@ -73,7 +73,7 @@ final class CaseLog {
   }
 
   Optional<Line> refusal() {
-    return first(TestCluster.REFUSED);
+    return first(JvmNode.REFUSED);
   }
 
   boolean hasBegunCopy() {

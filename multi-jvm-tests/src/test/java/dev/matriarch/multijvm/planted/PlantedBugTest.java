@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.check.Rule;
-import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.os.Choice;
 import java.io.IOException;
@@ -107,7 +107,7 @@ class PlantedBugTest {
     var checks =
         Stream.concat(
                 Stream.of(Rule.values()).map(Rule::sentence),
-                Stream.of("the whole cluster is still missing", TestCluster.REFUSED.strip()))
+                Stream.of("the whole cluster is still missing", JvmNode.REFUSED.strip()))
             .toList();
     assertThat(bugs()).allSatisfy(bug -> assertThat(checks).containsAll(bug.foundBy()));
   }

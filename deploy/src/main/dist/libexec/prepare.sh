@@ -108,7 +108,7 @@ train() {
   exercise
   train_commands "$config"
   progress '3 of 4: stopping the agent and writing the cache'
-  kill -TERM "$training_pid"
+  kill -TERM "$training_pid" 2>/dev/null || training_failed 'the training agent has exited'
   await_cache || training_failed 'the training agent did not stop'
   [[ -s $training/cache.aot ]] || training_failed 'the JVM wrote no cache'
   progress '4 of 4: verifying the cache'
@@ -181,7 +181,7 @@ TEXT
 
 write_witness() {
   make_certificates "$training"
-  rest_port=$(free_port 28008)
+  rest_port=$(free_port "$first_port")
   local cluster_port
   cluster_port=$(free_port $((rest_port + 1)))
   cat >"$training/witness.yml" <<YAML
@@ -197,6 +197,9 @@ cluster:
 bootstrap: {dcs: {ttl: 5, loop_wait: 1}}
 YAML
 }
+
+# A port is bound seconds after it was found free, so concurrent runs start at different ones.
+first_port=$((28000 + $$ % 400 * 10))
 
 # Prints the first port from $1 on that nobody listens to.
 free_port() {

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by libexec/prepare.sh: a small cluster on loopback that goes through what agents meet in years, so that the AOT cache has
 # the classes for it.
-# Uses its variables home, java, jar, jvm_flags, training and its functions say, progress, free_port, ask, make_certificates.
+# Uses its variables home, java, jar, jvm_flags, training, first_port and its functions say, progress, free_port, ask, make_certificates.
 # shellcheck disable=SC2154,SC2034,SC2119
 # shellcheck source=deploy/src/main/dist/libexec/node-processes.sh
 source "$home/libexec/node-processes.sh"
@@ -25,7 +25,7 @@ can_rehearse() {
 }
 
 make_rehearsal() {
-  local node port=28010
+  local node port=$first_port
   folder=$(mktemp -d "${TMPDIR:-/tmp}/matriarch-prepare.XXXXXX")
   chmod 755 "$folder"
   make_certificates "$folder"

@@ -328,6 +328,9 @@ class SettingsExchangeTest {
       Files.writeString(own, "# The same.\nadmins  daemon  postgres\n");
       PgFixture.own(own);
       assertThat(compare(comparison)).isEmpty();
+      Files.setPosixFilePermissions(own, Set.of());
+      assertThat(compare(comparison)).isEmpty();
+      assertThat(compare(comparison)).singleElement().asString().contains("pg_ident.conf");
     } finally {
       Files.writeString(leaders, lines);
       Files.move(aside, own, StandardCopyOption.REPLACE_EXISTING);

@@ -145,10 +145,15 @@ public record ProfileQuery(PostgresHost host) {
     if (connection.getMetaData().getDatabaseMajorVersion() < 15) {
       return Optional.empty();
     }
-    // The server runs without the file, but the view fails.
-    var size =
-        Sql.value(connection, "SELECT size FROM pg_stat_file(current_setting('ident_file'), true)");
-    return Optional.of(size.isEmpty() ? List.of() : Sql.rows(connection, MAPS, ProfileQuery::rule));
+    try {
+      return Optional.of(Sql.rows(connection, MAPS, ProfileQuery::rule));
+    } catch (SQLException e) {
+      // The server runs without maps if the file is missing or unreadable, but the view fails.
+      if ("58P01".equals(e.getSQLState()) || "42501".equals(e.getSQLState())) {
+        return Optional.of(List.of());
+      }
+      throw e;
+    }
   }
 
   /** The locales of databases that this host lacks. PostgreSQL refuses all sessions in those. */

@@ -130,6 +130,9 @@ final class BackupJob {
     var format = format(stanza);
     var options = new ArrayList<>(format.options());
     options.add("--no-expire-auto");
+    // An aborted backup may have changes that the cluster has abandoned since. pgBackRest would
+    // reuse its files by their modification times, which a restore preserves.
+    options.add("--no-resume");
     if (mismatch.isPresent()) {
       pgBackRest.write("stanza-upgrade", List.of(), _ -> {});
     }

@@ -53,6 +53,7 @@ public record BackupRestore(
                 "--reset-db-include",
                 "--reset-link-all",
                 "--reset-recovery-option"));
+    options.addAll(pgBackRest.ifKnown("--reset-", "db-exclude"));
     options.addAll(pgBackRest.acceptingDamage());
     links.forEach((name, it) ->
         options.add(

@@ -158,9 +158,12 @@ public record PgBackRest(
    * unless they get these options. The agent's rules have already decided about such a backup.
    */
   public List<String> acceptingDamage() {
-    return read("help", "restore").contains("--checksum-page-error")
-        ? List.of("--no-checksum-page-error")
-        : List.of();
+    return ifKnown("--no-", "checksum-page-error");
+  }
+
+  /** An option of {@code restore} with a prefix; empty if this version would reject it. */
+  List<String> ifKnown(String prefix, String option) {
+    return read("help", "restore").contains("--" + option) ? List.of(prefix + option) : List.of();
   }
 
   /** Runs a command for its messages of level INFO. */

@@ -143,9 +143,15 @@ final class BackupJob {
       request.type().ifPresent(it -> options.add("--type=" + it));
     }
     request.repository().ifPresent(it -> options.add("--repo=" + it));
-    pgBackRest
-        .withVariable("TZ", LabelZone.of(stanza.labels(), Instant.now(), ZoneId.systemDefault()))
-        .write("backup", options, copied);
+    try {
+      copy(options, stanza.labels());
+    } catch (PgBackRest.Failure e) {
+      // It also compares with the labels of expired backups, which only this error shows.
+      if (!e.detail().contains("is not later than latest backup label")) {
+        throw e;
+      }
+      copy(options, List.of(e.detail()));
+    }
 
     var after = pgBackRest.info();
     var taken =
@@ -176,6 +182,12 @@ final class BackupJob {
       throw new PgBackRest.Failure(BackupText.notExpired(label, expiryFailure.get()));
     }
     return label;
+  }
+
+  private void copy(List<String> options, List<String> labels) throws IOException {
+    pgBackRest
+        .withVariable("TZ", LabelZone.of(labels, Instant.now(), ZoneId.systemDefault()))
+        .write("backup", options, copied);
   }
 
   /** Returns why it has failed. */

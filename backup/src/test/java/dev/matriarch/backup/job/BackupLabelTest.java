@@ -38,6 +38,13 @@ class BackupLabelTest {
         assertThat(server.labels()).hasSize(4).endsWith(diff, full);
         assertThatThrownBy(() -> backUpIn("UTC0", "full", server))
             .hasMessageContaining("is not later than latest backup label '" + full);
+
+        backUpIn("EAST-17", "full", server);
+        var expired = server.labels().getLast();
+        server.pgBackRest().write("expire", List.of("--set=" + expired), _ -> {});
+        var next = server.good("full", ALONE);
+
+        assertThat(server.labels()).doesNotContain(expired).endsWith(next);
       }
       System.out.println("passed");
     }

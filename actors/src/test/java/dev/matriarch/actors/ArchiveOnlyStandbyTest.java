@@ -156,13 +156,14 @@ class ArchiveOnlyStandbyTest {
     var archive = TestPlace.directory("matriarch-actors");
     Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
     var parameters =
-        ", archive_mode: \"on\", archive_command: \"cp %%p %1$s/$$ && mv %1$s/$$ %1$s/%%f\", restore_command: \"cp %1$s/%%f %%p\""
+        ", archive_mode: \"on\", archive_command: \"cp %%p %1$s/$$ && mv %1$s/$$ %1$s/%%f\", restore_command: \"test ! -e %1$s/outage && cp %1$s/%%f %%p\""
             .formatted(archive);
     var a = agent("a", parameters, "");
     var identifier = Optional.of(bootstrap(a));
     var b = agent("b", parameters, "");
     b.hears(new LeaseView.Theirs(A, a.record(1, A, 1, identifier)));
     b.streams();
+    var outage = Files.createFile(archive.resolve("outage"));
     // Behind a missing number, so that only the promotion can come across it.
     var history = "1\t0/9000000\tno recovery target specified";
     var lost = Files.writeString(archive.resolve("00000003.history"), history);
@@ -172,6 +173,11 @@ class ArchiveOnlyStandbyTest {
     b.leads(b.record(2, B, 5, identifier));
 
     var last = archive.resolve("00000004.history");
+    TestHost.eventually(
+        "the failed reads are reported",
+        () -> b.view().self().problems().toString().contains("cannot read 00000005.history"));
+    assertThat(last).doesNotExist();
+    Files.delete(outage);
     TestHost.eventually("the last skipped number is archived", () -> Files.exists(last));
     assertThat(archive.resolve("00000002.history")).content().contains("skipped");
     assertThat(lost).hasContent(history);

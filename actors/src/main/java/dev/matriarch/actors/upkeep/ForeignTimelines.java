@@ -134,14 +134,31 @@ public final class ForeignTimelines implements AutoCloseable {
       }
     }
     found.tailSet(last, false).clear();
-    for (int number : asked) {
-      if (!found.contains(number) && !absent.contains(number)) {
-        (read(number).isPresent() ? found : absent).add(number);
+    if (current.isPrimary()) {
+      if (timeline > 1 && timeline != verified) {
+        compare(timeline);
+      }
+      for (int number : asked) {
+        if (!found.contains(number) && !absent.contains(number)) {
+          (has(number, timeline) ? found : absent).add(number);
+        }
       }
     }
-    if (current.isPrimary() && timeline > 1 && timeline != verified) {
-      compare(timeline);
+  }
+
+  /**
+   * A failed read looks like a missing file, so the current history file must be readable. It is
+   * archived before any number is asked for.
+   */
+  private boolean has(int number, int timeline) throws IOException {
+    var works = archive.isEmpty() || read(timeline).isPresent();
+    var isPresent = read(number).isPresent();
+    if (!isPresent && !works) {
+      throw new IOException(
+          "restore_command cannot read %s, so %s is not archived yet. Make it read this cluster's WAL archive"
+              .formatted(WalName.history(timeline), WalName.history(number)));
     }
+    return isPresent;
   }
 
   /** Another server may have taken the number between the last check and the election. */

@@ -33,11 +33,6 @@ record ClusterCheck(
   private static final String UNLOGGED =
       "SELECT format('%I.%s', current_database(), oid::regclass) FROM pg_class WHERE relpersistence"
           + " = 'u' AND relkind = 'r'";
-  private static final String LOGICAL =
-      """
-      SELECT 'slot ' || slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary
-      UNION ALL SELECT 'subscription ' || subname FROM pg_subscription
-      """;
 
   /** What pg_upgrade refuses, and what the rehearsal cannot show. */
   private static final String STATE =
@@ -72,10 +67,12 @@ record ClusterCheck(
         .forEach((member, reason) ->
             (lacksLinks || plan.linked().contains(member) ? problems : notes)
                 .add("%s cannot link its table files: %s".formatted(member, reason)));
+    var consumers = new LogicalConsumers(host, plan);
+    var subscriptions = new Subscriptions(host, plan);
+    problems.addAll(subscriptions.problems());
     var logical = new Names();
-    if (plan.from() < LogicalConsumers.FIRST_KEEPING_SLOTS) {
-      ServerFacts.query(host, LOGICAL).forEach(logical::add);
-    }
+    consumers.lost().forEach(logical::add);
+    subscriptions.lost().forEach(logical::add);
     if (!logical.isEmpty()) {
       var loss =
           "Logical replication loses its state in an upgrade from PostgreSQL %d, and must be synchronized again: %s."
@@ -86,7 +83,7 @@ record ClusterCheck(
         problems.add(loss + " Use --lose-logical to accept that.");
       }
     }
-    var drain = new LogicalConsumers(host, plan).check(problems, notes);
+    var drain = consumers.check(problems, notes);
     var unlogged = new Names();
     ServerFacts.scanAllDatabases(host, UNLOGGED, unlogged::add);
     if (!unlogged.isEmpty()) {

@@ -66,6 +66,13 @@ record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
     return silent.isEmpty() ? Duration.ZERO : PgStop.DRAIN;
   }
 
+  /** The slots that the upgrade drops in any case. */
+  List<String> lost() throws SQLException {
+    return plan.from() >= FIRST_KEEPING_SLOTS
+        ? List.of()
+        : ServerFacts.query(host, SLOTS).stream().map(it -> "slot " + it).toList();
+  }
+
   /** The output plugins of the slots that the upgrade keeps. */
   List<String> plugins() throws SQLException {
     return plan.from() < FIRST_KEEPING_SLOTS

@@ -79,12 +79,13 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
   }
 
   private List<String> ofSettings(Programs programs, UpgradeDirectories directories)
-      throws IOException {
+      throws IOException, SQLException {
     var binaries = programs.tools().binaries();
     var problems = new ArrayList<String>();
     var managed =
         EffectiveParameters.of(
             view.settings(), host.settings(), host.agent().scope(), binaries.version().traits());
+    new Subscriptions(host, plan).shortage(managed).ifPresent(problems::add);
     new ParameterTrial(binaries)
         .refused(managed)
         .orElse(List.of())

@@ -22,6 +22,11 @@ import java.util.stream.Stream;
  * @param losesSlots the logical slots that pg_upgrade refuses are dropped from {@code old}
  */
 record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
+  /** The beginning of a note about the data itself. */
+  static final String WARNS = "pg_upgrade warns: ";
+
+  private static final Pattern WARNING =
+      Pattern.compile("(?ms) warning$(.*?)(?=^[^\\n]* (ok|notice|warning)$|\\z)");
   private static final Pattern REFUSED_SLOT =
       Pattern.compile("(?m)^The slot \"([a-z0-9_]+)\" (has not consumed|is invalid)");
   private static final int FIRST_WITH_NO_SYNC = 15;
@@ -47,6 +52,8 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
             List.of(
                 programs.path("pg_upgrade"),
                 "--link",
+                // For the files that its warnings name.
+                "--retain",
                 "--jobs=" + Math.min(8, Runtime.getRuntime().availableProcessors()),
                 "--username=" + next.facts().installUser(),
                 "--socketdir=" + next.work(),
@@ -73,8 +80,22 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
       return runWithout(slots, progress);
     }
     StepFailure.unless(PgCommand.of(Optional.empty(), argv).outcome(result));
+    var notes = new ArrayList<String>();
+    if (result instanceof PgCommand.Result.Exited(_, var output, _)) {
+      for (var warning : WARNING.matcher(output).results().map(it -> it.group(1)).toList()) {
+        notes.add(WARNS + head(warning.lines(), LINES_MAX) + namedFiles(warning, SCRIPT_LINES_MAX));
+      }
+    }
+    deleteOutput();
     var script = next.work().resolve("update_extensions.sql");
-    return Files.notExists(script) ? List.of() : List.of(extensionUpdates(script));
+    if (Files.exists(script)) {
+      notes.add(extensionUpdates(script));
+    }
+    return notes;
+  }
+
+  private void deleteOutput() throws IOException {
+    UpgradeDirectories.delete(next.directory().resolve("pg_upgrade_output.d"));
   }
 
   /** A script that is too long to be shown completely is replaced by a query. */
@@ -98,12 +119,11 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
           "The logical slot %s was dropped with unconfirmed changes. Synchronize its consumer again."
               .formatted(slot));
     }
-    UpgradeDirectories.delete(next.directory().resolve("pg_upgrade_output.d"));
+    deleteOutput();
     notes.addAll(run(progress));
     return notes;
   }
 
-  /** The directories are deleted next, so the files that the output names are quoted. */
   private String explanation(String output, String said) throws IOException {
     var lines = output.lines().toList();
     var first = lines.size();
@@ -112,12 +132,17 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
     }
     var failure = String.join("\n", lines.subList(first, lines.size()));
     var text =
-        new StringBuilder(
-            failure.isBlank()
-                ? said
-                : head(failure.lines().filter(NOISE.asMatchPredicate().negate()), LINES_MAX));
+        failure.isBlank()
+            ? said
+            : head(failure.lines().filter(NOISE.asMatchPredicate().negate()), LINES_MAX);
+    return (text + namedFiles(failure, LINES_MAX)).strip();
+  }
+
+  /** The beginning of each file that the output names, because they are deleted next. */
+  private String namedFiles(String output, int linesMax) throws IOException {
+    var text = new StringBuilder();
     for (var name :
-        NAMED_FILE.matcher(failure).results().map(it -> it.group(1)).distinct().toList()) {
+        NAMED_FILE.matcher(output).results().map(it -> it.group(1)).distinct().toList()) {
       var file = next.work().resolve(name);
       if (Files.isRegularFile(file)) {
         UnaryOperator<Stream<String>> wanted =
@@ -125,10 +150,10 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
                 all.dropWhile(
                         it -> name.endsWith(".log") && !it.matches(".*(ERROR|FATAL|error):.*"))
                     .filter(it -> !it.startsWith("--") && !it.contains("binary_upgrade_"));
-        text.append('\n').append(head(file, wanted, LINES_MAX));
+        text.append('\n').append(head(file, wanted, linesMax));
       }
     }
-    return text.toString().strip();
+    return text.toString();
   }
 
   private static String head(Path file, UnaryOperator<Stream<String>> wanted, int max)

@@ -1,5 +1,6 @@
 package dev.matriarch.upgrade;
 
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.ParameterText;
@@ -28,6 +29,7 @@ import java.util.regex.Pattern;
  */
 record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path work) {
   private static final String PLUGINS = "output_plugin_libraries";
+  private static final String ENOUGH_ORIGINS = "10000";
   private static final int ERRORS_MAX = 10;
   private static final Duration END_TIMEOUT = Duration.ofSeconds(5);
   private static final int FIRST_WITH_CHECKSUMS_BY_DEFAULT = 18;
@@ -63,6 +65,7 @@ record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path
         && !programs.run(work, "postgres", List.of("--describe-config")).contains(PLUGINS)) {
       settings.remove(PLUGINS);
     }
+    settings.putIfAbsent(new ServerTraits(programs.major()).originsLimit(), ENOUGH_ORIGINS);
     // An extension's worker could write to the linked tables.
     settings.put("max_worker_processes", "0");
     settings.put("fsync", "off");

@@ -28,10 +28,10 @@ record ServerFacts(
   private static final String SETTINGS =
       """
       SELECT name, setting FROM pg_settings WHERE name IN (
-        'dynamic_library_path', 'max_active_replication_origins', 'max_connections',
-        'max_locks_per_transaction', 'max_prepared_transactions', 'max_replication_slots',
-        'max_wal_senders', 'shared_preload_libraries', 'track_commit_timestamp', 'wal_level',
-        'wal_log_hints', 'output_plugin_libraries', 'cron.database_name')
+        'dynamic_library_path', 'max_connections', 'max_locks_per_transaction',
+        'max_prepared_transactions', 'max_replication_slots', 'max_wal_senders',
+        'shared_preload_libraries', 'track_commit_timestamp', 'wal_level', 'wal_log_hints',
+        'output_plugin_libraries', 'cron.database_name')
       """;
 
   /** The columns of pg_database differ between versions. */

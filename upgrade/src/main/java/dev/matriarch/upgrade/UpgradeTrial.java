@@ -124,7 +124,9 @@ final class UpgradeTrial {
             notes.accept(
                 "The rehearsal does not test a part of the schema, which it could not copy: %s. The upgrade itself does not need this copy."
                     .formatted(it)));
-    return time(() -> new PgUpgrade(old, next, false).run(_ -> {}));
+    return time(() ->
+        new PgUpgrade(old, next, false)
+            .run(_ -> {}).stream().filter(it -> it.startsWith(PgUpgrade.WARNS)).forEach(notes));
   }
 
   static Duration time(DiskReserve.Work work)

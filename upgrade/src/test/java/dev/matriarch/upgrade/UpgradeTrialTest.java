@@ -38,6 +38,33 @@ class UpgradeTrialTest {
     }
   }
 
+  @Test
+  void theWarningsOfPgUpgradeAreShownWithTheirLists() throws Exception {
+    try (var server = OldServer.start("17.10", "", "")) {
+      var host = server.host().postgres;
+      server
+          .host()
+          .execute(
+              "CREATE TABLE users (name text COLLATE pg_c_utf8); CREATE UNIQUE INDEX folded ON"
+                  + " users (lower(name))");
+
+      var notes = new ArrayList<String>();
+      var _ = new UpgradeTrial(host, server.plan(false), notes::add).run();
+      UpgradeDirectories.deleteAll(host);
+      var next = server.createNext();
+      notes.addAll(new PgUpgrade(server.stopFor(next), next, false).run(_ -> {}));
+
+      assertThat(notes)
+          .hasSize(2)
+          .allSatisfy(it ->
+              assertThat(it)
+                  .startsWith("pg_upgrade warns: Your installation contains")
+                  .contains("Unicode", "public.folded")
+                  .doesNotContain("Checking"));
+      assertThat(next.directory().resolve("pg_upgrade_output.d")).doesNotExist();
+    }
+  }
+
   /** pg_cron can be created only in the database that its setting names. */
   @Test
   void theCopyOfTheSchemaCanHavePgCronInAnotherDatabase() throws Exception {

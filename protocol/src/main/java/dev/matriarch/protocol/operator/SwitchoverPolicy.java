@@ -53,8 +53,13 @@ public final class SwitchoverPolicy {
   }
 
   private static Verdict check(SwitchoverRequest request, SwitchoverView view) {
-    if (!view.primary() || request.leader().filter(it -> !it.equals(view.self())).isPresent()) {
+    if (request.leader().filter(it -> !it.equals(view.self())).isPresent()) {
       return new Verdict.Refuse(OperatorAnswer.noLeader());
+    }
+    if (!view.primary()) {
+      return refuse(
+          "%s is not possible: %s is not running as the primary. See `matriarch list`."
+              .formatted(request.kind().noun(), view.self()));
     }
     if (request.candidate().equals(Optional.of(view.self()))) {
       return refuse("%s target and source are the same".formatted(request.kind().title()));

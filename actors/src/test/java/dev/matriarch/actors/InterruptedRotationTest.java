@@ -79,7 +79,7 @@ class InterruptedRotationTest {
     var problems = new Problems();
     var watch = new RotationWatch(problems);
     var begun =
-        new Rotations(Map.of(Account.RESTAPI, Rotation.after(Optional.empty(), "old", "new")));
+        new Rotations(Map.of(Account.RESTAPI, Rotation.after(Optional.empty(), 1, "old", "new")));
     watch.look(settings(folder), begun, Duration.ofSeconds(100));
     assertThat(problems.all()).isEmpty();
     watch.look(settings(folder), begun, Duration.ofSeconds(125));

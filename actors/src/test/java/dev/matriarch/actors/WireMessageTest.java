@@ -125,7 +125,7 @@ class WireMessageTest {
 
   @Test
   void theLookupRolesRotationIsNotAmongTheAccountsThatOlderAgentsRead() throws IOException {
-    var rotation = Rotation.after(Optional.empty(), "old", "new");
+    var rotation = Rotation.after(Optional.empty(), 1, "old", "new");
     var rotations = new Rotations(Map.of(Account.REWIND, rotation, Account.PGBOUNCER, rotation));
     var receipt = new Receipt(rotations, Map.of(), Optional.empty(), Optional.empty());
     var sent = new Passwords.Received(new UUID(1, 2), receipt, Optional.empty());

@@ -42,9 +42,9 @@ class RotatedSettingsTest {
 
   @Test
   void anyEarlierPasswordIsReplacedAndANewOneWins() throws IOException {
-    var rotation = Rotation.after(Optional.empty(), "p0", "p1");
+    var rotation = Rotation.after(Optional.empty(), 1, "p0", "p1");
     for (var i = 2; i <= 20; i++) {
-      rotation = Rotation.after(Optional.of(rotation), rotation.password(), "p" + i);
+      rotation = Rotation.after(Optional.of(rotation), 1, rotation.password(), "p" + i);
     }
     store(rotation.in(Rotation.Phase.DONE));
 
@@ -54,7 +54,7 @@ class RotatedSettingsTest {
 
   @Test
   void anUnfinishedRotationIsReported() throws IOException {
-    store(Rotation.after(Optional.empty(), "p0", "p1"));
+    store(Rotation.after(Optional.empty(), 1, "p0", "p1"));
 
     assertThat(inEffect("p0")).isEqualTo("p0");
     assertThat(load("p0").warnings()).anyMatch(it -> it.contains("password rotate restapi"));

@@ -428,6 +428,7 @@ class PooledLoginsTest {
       var step =
           RotationSteps.next(
               Account.PGBOUNCER,
+              1,
               stored,
               RotatedSettings.lookup(server.host.agent).orElseThrow().password(),
               wanted,

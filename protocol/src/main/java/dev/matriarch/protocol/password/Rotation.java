@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.password;
 
+import dev.matriarch.protocol.record.MajorityRecovery;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -9,7 +10,8 @@ import java.util.stream.Stream;
 /**
  * The latest rotation of one account. The component names are stored, and sent to other agents.
  *
- * @param serial counts the account's rotations
+ * @param serial counts the account's rotations, from the first term of the last {@link
+ *     MajorityRecovery}: the lost members may have rotations that the survivor never saw
  * @param former the last few passwords, newest first. A server that lags, or was restored, may
  *     still have one
  * @param known the fingerprints of this password and of all earlier ones
@@ -19,7 +21,7 @@ public record Rotation(
   private static final int FORMER_MAX = 5;
 
   /** A rotation that a lost leader has only staged yields to one that was activated. */
-  static final Comparator<Rotation> ORDER =
+  private static final Comparator<Rotation> ORDER =
       Comparator.comparingLong(Rotation::serial)
           .thenComparing(Rotation::phase)
           .thenComparing(Rotation::password);
@@ -39,10 +41,11 @@ public record Rotation(
     known = List.copyOf(known);
   }
 
-  /** Stages {@code password} as the successor of {@code inEffect}. */
-  public static Rotation after(Optional<Rotation> previous, String inEffect, String password) {
+  /** Stages {@code password} as the successor of {@code inEffect}, in the leader's term. */
+  public static Rotation after(
+      Optional<Rotation> previous, long term, String inEffect, String password) {
     return new Rotation(
-        previous.map(Rotation::serial).orElse(0L) + 1,
+        Math.max(previous.map(Rotation::serial).orElse(0L), MajorityRecovery.firstTerm(term)) + 1,
         Phase.STAGED,
         password,
         Stream.concat(Stream.of(inEffect), previous.stream().flatMap(Rotation::all))
@@ -54,6 +57,19 @@ public record Rotation(
                 Stream.of(inEffect, password).map(Rotation::fingerprint))
             .distinct()
             .toList());
+  }
+
+  /** The later one. It also replaces the other's passwords, which a member may be using. */
+  Rotation merge(Rotation other) {
+    if (ORDER.compare(this, other) < 0) {
+      return other.merge(this);
+    }
+    return new Rotation(
+        serial,
+        phase,
+        password,
+        Stream.concat(former.stream(), other.all().filter(it -> !replaces(it))).toList(),
+        Stream.concat(known.stream(), other.known.stream()).distinct().toList());
   }
 
   public Rotation in(Phase next) {

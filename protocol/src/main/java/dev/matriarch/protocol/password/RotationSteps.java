@@ -49,11 +49,12 @@ public final class RotationSteps {
 
   public static Step next(
       Account account,
+      long term,
       Optional<Rotation> stored,
       String inEffect,
       String wanted,
       Achieved achieved) {
-    var begin = new Save(Rotation.after(stored, inEffect, wanted));
+    var begin = new Save(Rotation.after(stored, term, inEffect, wanted));
     if (stored.filter(it -> it.replaces(inEffect)).isEmpty()) {
       return begin;
     }

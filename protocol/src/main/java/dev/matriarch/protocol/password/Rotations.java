@@ -7,7 +7,6 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The latest rotation of each account that has had one. Members converge by merging theirs. */
@@ -49,7 +48,7 @@ public record Rotations(Map<Account, Rotation> accounts) {
   public Rotations merge(Rotations other) {
     var all = new TreeMap<>(accounts);
     other.accounts.forEach(
-        (account, it) -> all.merge(account, it, BinaryOperator.maxBy(Rotation.ORDER)));
+        (account, it) -> all.merge(account, it, Rotation::merge));
     return new Rotations(all);
   }
 }

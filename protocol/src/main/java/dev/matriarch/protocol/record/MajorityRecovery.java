@@ -31,6 +31,11 @@ public final class MajorityRecovery {
     return term / TERMS_PER_RECOVERY;
   }
 
+  /** The first term of the range that this one is in. */
+  public static long firstTerm(long term) {
+    return count(term) * TERMS_PER_RECOVERY;
+  }
+
   /** Whether a record is the first of a recovered cluster. */
   public static boolean isBegunBy(ClusterRecord record) {
     return record.term() > 0 && record.term() % TERMS_PER_RECOVERY == 0;

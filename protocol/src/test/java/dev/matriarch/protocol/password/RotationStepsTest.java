@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -90,7 +91,7 @@ class RotationStepsTest {
 
     World stepped(Run now) {
       var step =
-          RotationSteps.next(account, of(leader), inEffect(leader), now.wanted, now.achieved);
+          RotationSteps.next(account, 1, of(leader), inEffect(leader), now.wanted, now.achieved);
       var world =
           running(Optional.of(new Run(now.wanted, now.achieved.after(step, of(leader)))), 0);
       return switch (step) {
@@ -171,6 +172,22 @@ class RotationStepsTest {
       world.successors().stream().filter(seen::add).forEach(open::add);
     }
     assertThat(seen.size()).isGreaterThan(500);
+  }
+
+  @Test
+  void aRotationAfterARecoveryReplacesThoseOfTheLostMajority() {
+    var first = Rotation.after(Optional.empty(), 7, CONFIGURED, "x").in(Rotation.Phase.DONE);
+    var lost = Rotation.after(Optional.of(first), 7, "x", "z").in(Rotation.Phase.DONE);
+    var recovered =
+        Rotation.after(Optional.empty(), 1_000_000_001, CONFIGURED, "a").in(Rotation.Phase.DONE);
+
+    var merged = lost.merge(recovered);
+
+    assertThat(merged.inEffect()).isEqualTo("a");
+    assertThat(List.of(CONFIGURED, "x", "z")).allMatch(merged::replaces);
+    assertThat(merged.fallbacks()).containsExactly(CONFIGURED, "z", "x");
+    assertThat(List.of(recovered.merge(lost), merged.merge(lost), recovered.merge(merged)))
+        .containsOnly(merged);
   }
 
   private static void assertFinishes(World start) {

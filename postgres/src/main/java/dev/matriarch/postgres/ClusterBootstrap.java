@@ -12,6 +12,7 @@ import dev.matriarch.postgres.data.InitDb;
 import dev.matriarch.postgres.data.SingleUser;
 import dev.matriarch.postgres.data.SuperuserReset;
 import dev.matriarch.postgres.data.TargetRecovery;
+import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.guardian.Guardian;
@@ -64,6 +65,9 @@ public record ClusterBootstrap(PostgresHost host) {
           host.start(
               tools, dynamic, new PgConf.ServerRole.Primary(), !restored, deadline, watching);
       if (started instanceof Outcome.Failed) {
+        if (!restored) {
+          discardIfNeverRun();
+        }
         return started;
       }
       host.agent()
@@ -74,16 +78,33 @@ public record ClusterBootstrap(PostgresHost host) {
     });
   }
 
+  /**
+   * Deletes what initdb has just created, so that a wrong setting does not use up the attempts.
+   * PostgreSQL writes postmaster.opts before it accepts a connection.
+   */
+  private void discardIfNeverRun() {
+    var data = host.dataDir();
+    try {
+      if (Files.notExists(data.resolve("postmaster.opts"))
+          && Files.notExists(data.resolve("postmaster.pid"))) {
+        DurableFiles.deleteContent(data.resolve("pg_wal"));
+        DurableFiles.deleteContent(data);
+      }
+    } catch (IOException _) {
+      // The next attempt moves the rest aside.
+    }
+  }
+
   private Outcome empty(Tools tools) {
     var moved = new Remains(host.dataDir()).moveAside(FAILED);
     if (moved instanceof Outcome.Failed) {
       return moved;
     }
-    var obstacle = host.walLocation().obstacle();
-    if (obstacle.isPresent()) {
-      return new Outcome.Failed(obstacle.get());
-    }
     try {
+      var obstacle = tooManyFailures().or(host.walLocation()::obstacle);
+      if (obstacle.isPresent()) {
+        return new Outcome.Failed(obstacle.get());
+      }
       var options = initdbOptions();
       mark().set(RebuildMark.Work.INITDB, host.dataDir());
       var made =

@@ -168,6 +168,25 @@ class ClusterBootstrapTest {
   }
 
   @Test
+  void aNewServerThatCannotStartLeavesNoDirectoriesBehind() throws Exception {
+    var host = host("b", ", shared_preload_libraries: missing", "");
+
+    for (var attempt = 0; attempt < 2; attempt++) {
+      assertThat(host.postgres.initialise(host.dynamic(), ClusterBootstrapTest::deadline, _ -> {}))
+          .asString()
+          .contains("could not access file \"missing\"");
+    }
+    assertThat(host.root()).isDirectoryNotContaining("glob:**.failed");
+
+    for (var before : List.of("data.1.failed", "data.2.failed", "data.3.failed")) {
+      Files.createDirectory(host.root().resolve(before));
+    }
+    assertThat(host.postgres.initialise(host.dynamic(), ClusterBootstrapTest::deadline, _ -> {}))
+        .asString()
+        .contains("3 attempts have failed");
+  }
+
+  @Test
   void aTargetThatTheArchiveDoesNotReachIsNoCluster() throws Exception {
     var host = host("b", "", method(copying(), "recovery_target_time: '2999-01-01 00:00:00+00'"));
 

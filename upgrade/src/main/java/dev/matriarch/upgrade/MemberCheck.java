@@ -29,9 +29,12 @@ import java.util.stream.Stream;
 
 /** Tries the new version on this member, in a scratch cluster. */
 record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
-  private static final String LIBRARIES =
-      "SELECT DISTINCT format('LOAD %L;', probin) FROM pg_proc WHERE oid >= 16384 AND probin IS NOT"
-          + " NULL";
+  /** The rehearsal has the default version of each extension, which may lack some of them. */
+  private static final String C_FUNCTIONS =
+      """
+      SELECT DISTINCT format('CREATE OR REPLACE FUNCTION pg_temp.trial() RETURNS void LANGUAGE c AS %L, %L;', probin, prosrc)
+      FROM pg_proc WHERE oid >= 16384 AND probin IS NOT NULL
+      """;
 
   /** The error names what is missing. */
   private static final String EXTENSIONS =
@@ -126,13 +129,17 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
     return problems;
   }
 
-  private List<String> ofLibraries(ScratchCluster scratch, UpgradeDirectories directories)
+  static List<String> ofLibraries(ScratchCluster scratch, UpgradeDirectories directories)
       throws IOException, SQLException {
+    var programs = scratch.programs();
     var script = scratch.work().resolve("libraries.sql");
-    var commands = ServerFacts.queryAllDatabases(host, LIBRARIES + " UNION " + EXTENSIONS);
+    var commands =
+        ServerFacts.queryAllDatabases(programs.host(), C_FUNCTIONS + " UNION " + EXTENSIONS);
     directories.createFile(script, stream(String.join("\n", commands)));
     return scratch.runScript(script).stream()
-        .map(it -> "PostgreSQL %d: %s. Install the extension, or drop it.".formatted(plan.to(), it))
+        .map(it ->
+            "PostgreSQL %d: %s. Install the extension, update it with ALTER EXTENSION, or drop it."
+                .formatted(programs.major(), it))
         .toList();
   }
 

@@ -160,6 +160,7 @@ record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path
           .lines()
           .flatMap(it -> pattern.matcher(it).results())
           .map(it -> it.group(1))
+          .distinct()
           .limit(ERRORS_MAX)
           .toList();
     }

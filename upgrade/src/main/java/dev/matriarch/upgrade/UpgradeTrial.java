@@ -122,7 +122,7 @@ final class UpgradeTrial {
         .findFirst()
         .ifPresent(it ->
             notes.accept(
-                "The rehearsal does not test a part of the schema, which it could not copy: %s. The upgrade itself does not need this copy."
+                "The rehearsal does not test a part of the schema, which it could not copy: %s. If pg_upgrade fails on that part too, the old primary starts again."
                     .formatted(it)));
     return time(() ->
         new PgUpgrade(old, next, false)

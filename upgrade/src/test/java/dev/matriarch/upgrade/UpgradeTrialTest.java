@@ -65,6 +65,26 @@ class UpgradeTrialTest {
     }
   }
 
+  /** As with an old version of PostGIS, whose newer library lacks a function. */
+  @Test
+  void theFunctionsOfTheInstalledExtensionsAreLookedUp() throws Exception {
+    try (var server = OldServer.start("17.10", "", "")) {
+      server
+          .host()
+          .execute(
+              """
+              CREATE EXTENSION hstore;
+              UPDATE pg_proc SET prosrc = 'removed' WHERE proname = 'akeys';
+              UPDATE pg_proc SET probin = 'gone' WHERE proname LIKE 'ghstore%'
+              """);
+
+      assertThat(MemberCheck.ofLibraries(server.createNext(), server.directories()))
+          .satisfiesExactly(
+              it -> assertThat(it).contains("could not find function \"removed\"", "ALTER EXT"),
+              it -> assertThat(it).contains("could not access file \"gone\""));
+    }
+  }
+
   /** pg_cron can be created only in the database that its setting names. */
   @Test
   void theCopyOfTheSchemaCanHavePgCronInAnotherDatabase() throws Exception {

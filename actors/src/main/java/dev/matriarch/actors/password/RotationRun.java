@@ -142,7 +142,8 @@ public final class RotationRun {
     while (true) {
       var term = viewAsLeader().record().orElseThrow().term();
       var stored = local.store().get().of(account);
-      var step = RotationSteps.next(account, term, stored, login(account).password(), wanted, achieved);
+      var step =
+          RotationSteps.next(account, term, stored, login(account).password(), wanted, achieved);
       switch (step) {
         case RotationSteps.Save(var rotation) -> save(new Rotations(Map.of(account, rotation)));
         case RotationSteps.Share() -> {

@@ -47,8 +47,7 @@ public record Rotations(Map<Account, Rotation> accounts) {
 
   public Rotations merge(Rotations other) {
     var all = new TreeMap<>(accounts);
-    other.accounts.forEach(
-        (account, it) -> all.merge(account, it, Rotation::merge));
+    other.accounts.forEach((account, it) -> all.merge(account, it, Rotation::merge));
     return new Rotations(all);
   }
 }

@@ -144,7 +144,11 @@ class SwitchoverPolicyTest {
     assertThat(SwitchoverPolicy.judge(other, view()))
         .satisfies(refused("leader name does not match"));
     primary = false;
-    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refused("switchover is not possible: a is not running as the primary. See `matriarch list`."));
+    assertThat(judge(Kind.SWITCHOVER, B))
+        .satisfies(
+            refused(
+                "switchover is not possible: a is not running as the primary. See `matriarch"
+                    + " list`."));
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.matriarch.upgrade;
 
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ControlData;
@@ -88,7 +89,8 @@ record Programs(PostgresHost host, PostgresInstallation.Tools tools) {
                   "PGPORT=" + port,
                   "PGUSER=" + superuser.username(),
                   "PGPASSFILE=" + passwords.path(),
-                  "PGOPTIONS=-c statement_timeout=0 -c synchronous_commit=local"));
+                  "PGOPTIONS=-c synchronous_commit=local "
+                      + SessionSettings.forProgram(host.dataDir())));
       for (var name : List.of("sslcert", "sslkey")) {
         Optional.ofNullable(superuser.tls().get(name))
             .ifPresent(it -> variables.add("PG%s=%s".formatted(name.toUpperCase(Locale.ROOT), it)));

@@ -2,6 +2,7 @@ package dev.matriarch.backup.repository;
 
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
@@ -237,7 +238,9 @@ public record PgBackRest(
         SecretFile.passFile(
             scratch(), new Endpoint("*", settings.port()), settings.superuser(), user())) {
       var shell = shell("PGPASSFILE=$0 \"$@\"", passwords);
-      var _ = run(shell, command, options, "detail", Duration.ofDays(365), new Log(progress));
+      var _ =
+          withVariable("PGOPTIONS", SessionSettings.forProgram(host().dataDir()))
+              .run(shell, command, options, "detail", Duration.ofDays(365), new Log(progress));
     }
   }
 

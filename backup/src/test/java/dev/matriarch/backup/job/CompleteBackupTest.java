@@ -32,6 +32,8 @@ class CompleteBackupTest {
       try (var server = BackedUpServer.start(arguments)) {
         server.host().execute("CREATE DATABASE logs");
         var oid = server.host().query("SELECT oid FROM pg_database WHERE datname = 'logs'");
+        // A default for applications must not end a backup.
+        server.host().execute("ALTER DATABASE postgres SET statement_timeout = 1");
         server.pgBackRest().write("stanza-create", List.of(), _ -> {});
         var backups = server.folder().resolve("repo/backup/main");
         var info = Files.readAllBytes(backups.resolve("backup.info"));

@@ -1,6 +1,8 @@
 package dev.matriarch.postgres.connection;
 
 import dev.matriarch.config.dynamic.ServerTraits;
+import dev.matriarch.postgres.process.PgVersion;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -55,6 +57,12 @@ public final class SessionSettings {
     var settings = new TreeMap<String, String>();
     server.sessionTimeouts().forEach(name -> settings.put(name, "0"));
     return settings;
+  }
+
+  /** {@code PGOPTIONS} for another program that works on the server of this data directory. */
+  public static String forProgram(Path dataDir) {
+    var major = PgVersion.majorOf(dataDir).orElse(ServerTraits.OLDEST);
+    return options(withoutTimeouts(new ServerTraits(major)));
   }
 
   /** As the value of the connection parameter {@code options}. */

@@ -92,7 +92,11 @@ public final class ReplayLog {
 
   /** Why the server has exited. */
   String failure() {
-    return stopped.or(() -> failure).orElse("PostgreSQL has exited without an error");
+    return stopped
+        .or(() -> failure)
+        // PostgreSQL's text for the status with which restore_command ends the recovery.
+        .map(it -> it.replace("command not executable", "pgBackRest cannot read the file"))
+        .orElse("PostgreSQL has exited without an error");
   }
 
   /** Whether any start has run out of WAL before its target. */

@@ -326,7 +326,7 @@ class TrialRestoreTest {
       var segment = inRepository(archive());
       damage(segment);
       assertThatThrownBy(() -> test(backup, _ -> {}))
-          .hasMessageContaining("could not restore file");
+          .hasMessageContainingAll("could not restore file", "pgBackRest cannot read the file");
       Files.delete(segment);
       assertThatThrownBy(() -> test(backup, _ -> {}))
           .hasMessageContaining("the replay ended early");

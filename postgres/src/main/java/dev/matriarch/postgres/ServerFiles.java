@@ -20,6 +20,7 @@ import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.conf.StandbyLimits;
 import dev.matriarch.postgres.conf.SynchronizedSlots;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.DataDirectoryMode;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.file.SyncSettingFile;
@@ -101,6 +102,7 @@ public record ServerFiles(
       SortedMap<String, String> parameters,
       PgConf.ServerRole role,
       boolean isNew) {
+    new DataDirectoryMode(settings.dataDir()).restrict(tools.user());
     var passwords = writePasswords();
     if (passwords instanceof Outcome.Failed) {
       return passwords;

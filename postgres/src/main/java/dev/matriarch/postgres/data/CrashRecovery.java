@@ -50,6 +50,7 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
     } catch (IOException e) {
       return new Outcome.Failed("could not prepare crash recovery: " + e.getMessage());
     }
+    new DataDirectoryMode(dataDir).restrict(user);
     // The session that follows the recovery can fail, as without the database template1.
     var ran = command().runToSuccess(timeout);
     var confirmed = confirmed();

@@ -7,6 +7,7 @@ import dev.matriarch.actors.upkeep.JobReport;
 import dev.matriarch.actors.upkeep.RehearsalWatch;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.FailoverRehearsal;
 import dev.matriarch.postgres.HostResources;
 import dev.matriarch.postgres.PostgresHost;
@@ -259,6 +260,26 @@ class RehearsalTest {
           .contains("pg_wal");
     } finally {
       Files.delete(obstacle);
+    }
+  }
+
+  @Test
+  void aConfigurationThatCannotBeWrittenPreventsAPromotionInSynchronousMode() throws Exception {
+    var text =
+        Files.readString(hostB.root().resolve("agent.yml"))
+            .replace(
+                "  pre_promote:", "  config_dir: %s/gone%n  pre_promote:".formatted(hostB.root()));
+    var file = Files.writeString(hostB.root().resolve("gone.yml"), text);
+    var settings = ((SettingsResult.Loaded) SettingsLoader.load(file)).settings();
+    var host = new PostgresHost(() -> settings, hostB.postgres.resources());
+    for (var isSynchronous : new boolean[] {true, false}) {
+      var dynamic =
+          DynamicSettingsReader.read(Map.of("synchronous_mode", isSynchronous)).settings();
+      assertThat(new FailoverRehearsal(host, fences(host), dynamic, Map.of()).run().failure())
+          .get()
+          .asString()
+          .startsWith(isSynchronous ? "cannot be fenced or promoted: " : "cannot be fenced: ")
+          .contains("could not write a file in");
     }
   }
 

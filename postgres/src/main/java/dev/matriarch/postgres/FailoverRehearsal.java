@@ -21,6 +21,7 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ServerLog;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.failover.Rehearsal;
+import dev.matriarch.protocol.sync.SyncMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,10 +111,16 @@ public record FailoverRehearsal(
     try (var connection = host.local().open(PgConnection.SHORT_JOB, TIMEOUT)) {
       return Promote.rehearse(connection)
           .or(() -> writable(host.dataDir().resolve("pg_wal")))
+          .or(this::synchronousNames)
           .or(this::prePromote);
     } catch (SQLException e) {
       return Optional.of(refused(e));
     }
+  }
+
+  /** In synchronous mode, a promotion begins by writing {@code synchronous_standby_names}. */
+  private Optional<String> synchronousNames() {
+    return dynamic.synchronous().mode() == SyncMode.OFF ? Optional.empty() : configuration();
   }
 
   /** PostgreSQL takes the password for these logins from a file. */

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Comparator;
 import java.util.Optional;
@@ -141,26 +142,39 @@ public final class SwitchoverPolicy {
   }
 
   /**
-   * A manual failover may lose logical slots, archiving or the virtual IP, and may have to wait for
-   * replay.
+   * A manual failover may lose logical slots, archiving or the virtual IP, may have to wait for
+   * replay, and ignores the rehearsal.
    */
   private static Optional<String> objection(Kind kind, MemberStatus member, SwitchoverView view) {
     return inability(kind, member, view)
         .or(() ->
             kind == Kind.SWITCHOVER
-                ? lostSlots(member, view)
+                ? failedRehearsal(member, view)
+                    .or(() -> lostSlots(member, view))
                     .or(() -> lostDuty(member, view))
                     .or(() -> replayBacklog(member, view))
                 : Optional.empty());
+  }
+
+  /** An old result says nothing, because a standby repeats a failed rehearsal within seconds. */
+  private static Optional<String> failedRehearsal(MemberStatus member, SwitchoverView view) {
+    return member
+        .rehearsal()
+        .filter(it -> view.promotes() && it.recent())
+        .flatMap(Rehearsal::promotionFailure)
+        .map(it -> tryAnyway(member, "cannot be promoted: " + it));
   }
 
   /** What fails on the leader too is no reason to stay there. */
   private static Optional<String> lostDuty(MemberStatus member, SwitchoverView view) {
     return member.duties().failuresBeyond(view.duties()).stream()
         .findFirst()
-        .map(it ->
-            "%1$s %2$s; to promote it anyway, use `matriarch failover --candidate %1$s`"
-                .formatted(member.node(), it));
+        .map(it -> tryAnyway(member, it));
+  }
+
+  private static String tryAnyway(MemberStatus member, String fault) {
+    return "%1$s %2$s; to promote it anyway, use `matriarch failover --candidate %1$s`"
+        .formatted(member.node(), fault);
   }
 
   private static Optional<String> replayBacklog(MemberStatus member, SwitchoverView view) {

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.status.StatusBuilder;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.status.server.SlotReport;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
@@ -221,6 +222,29 @@ class SwitchoverPolicyTest {
   }
 
   @Test
+  void onlyASwitchoverIsRefusedForAPromotionThatHasJustFailedInARehearsal() {
+    var failure = Optional.of("postgresql.conf is not readable");
+    rehearsed(B, new Rehearsal(true, failure, failure));
+    assertThat(judge(Kind.SWITCHOVER, B))
+        .satisfies(refusedWith("b cannot be promoted: postgresql.conf is not readable"));
+    assertThat(judge(Kind.FAILOVER, B)).isEqualTo(new Verdict.HandOver(B));
+    streaming(C, 9_500);
+    assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(C));
+
+    promotes = false;
+    assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
+    promotes = true;
+    for (var harmless :
+        List.of(
+            new Rehearsal(false, failure, failure),
+            new Rehearsal(true, failure, Optional.empty(), failure),
+            Rehearsal.PENDING)) {
+      rehearsed(B, harmless);
+      assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
+    }
+  }
+
+  @Test
   void whilePausedTheCandidateHasToBeNamed() {
     streaming(B, WRITTEN);
     paused = true;
@@ -248,6 +272,11 @@ class SwitchoverPolicyTest {
   private SwitchoverPolicyTest streaming(NodeId node, long received) {
     others.put(node, status(node, Optional.of("streaming"), received, Tags.NONE, ADDRESS));
     return this;
+  }
+
+  private void rehearsed(NodeId node, Rehearsal result) {
+    var status = StatusBuilder.standby(node, WRITTEN).streaming().postgres(ADDRESS);
+    others.put(node, status.rehearsal(Optional.of(result)).build());
   }
 
   private void tags(NodeId node, Map<String, Object> tags) {

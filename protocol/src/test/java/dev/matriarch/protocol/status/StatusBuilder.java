@@ -7,6 +7,7 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.failover.EarlyFollowers;
+import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.status.failover.Warmth;
 import dev.matriarch.protocol.status.pooler.PoolerReport;
 import dev.matriarch.protocol.status.server.Rebuilding;
@@ -17,6 +18,7 @@ import java.util.Optional;
 /** Builds a {@link MemberStatus}, by default that of a witness. */
 public final class StatusBuilder {
   private final NodeId node;
+  private Optional<Rehearsal> rehearsal = Optional.empty();
   private PgRole role = PgRole.UNINITIALIZED;
   private Optional<Integer> timeline = Optional.empty();
   private Optional<Lsn> received = Optional.empty();
@@ -154,6 +156,11 @@ public final class StatusBuilder {
     return this;
   }
 
+  public StatusBuilder rehearsal(Optional<Rehearsal> value) {
+    rehearsal = value;
+    return this;
+  }
+
   public MemberStatus build() {
     var runs = role != PgRole.UNINITIALIZED;
     return MemberStatus.builder(node)
@@ -181,6 +188,7 @@ public final class StatusBuilder {
         .slots(slots)
         .poolers(poolers)
         .warmth(warmth)
+        .rehearsal(rehearsal)
         .build();
   }
 }

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /**
  * The result of an agent's rehearsal of a fence and a promotion on its standby. It informs
- * operators; no election depends on it.
+ * operators, and can prevent a switchover; no election depends on it.
  *
  * @param recent whether a rehearsal has finished recently, by the clock of that agent
  * @param fenceFailure why the standby cannot be fenced, in one line

@@ -167,6 +167,14 @@ final class WalOffers {
       }
       return true;
     }
+    // pgBackRest would replace the file of a leader that has used this timeline ID.
+    if (directory.isPlaceholder(name) && reader.get().isPresent()) {
+      var copy = compare(directory, name, peers, cluster);
+      if (copy != Copy.ABSENT) {
+        return removesDuplicate(directory, name, copy, peers, cluster)
+            || failed(name, "it might replace the archive's file of that name", "");
+      }
+    }
     if (command.isEmpty()) {
       return removesDuplicate(
               directory, name, compare(directory, name, peers, cluster), peers, cluster)

@@ -6,11 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.data.ArchiveReader;
 import dev.matriarch.postgres.data.CrashRecovery;
 import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.wal.WalOrigin;
+import dev.matriarch.protocol.backup.Lineage;
+import dev.matriarch.protocol.backup.UnarchivedWalRules.Peers;
+import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.status.backup.SegmentRange;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -48,6 +55,41 @@ class WalSetAsideTest {
 
       assertThatNoException()
           .isThrownBy(() -> new WalSetAside(host.postgres, Optional.empty()).run(true));
+    }
+  }
+
+  @Test
+  void theFileOfASkippedTimelineIsArchivedOnlyIfTheArchiveHasNoneOfThatName() throws Exception {
+    try (var host = primary("")) {
+      var archive = Files.createDirectory(host.root().resolve("archive"));
+      FileOwner.like(host.dataDir()).own(archive);
+      host.execute("ALTER SYSTEM SET archive_mode = on");
+      host.execute("ALTER SYSTEM SET archive_command = 'cp %%p %s/%%f'".formatted(archive));
+      var used = "1\t0/3000000\tpromoted\n";
+      for (var timeline : List.of(2, 4)) {
+        var file = Files.writeString(archive.resolve(WalName.history(timeline)), used);
+        FileOwner.like(host.dataDir()).own(file);
+      }
+      var names = List.of(WalName.history(2), WalName.history(3));
+      for (var name : names) {
+        var file = Files.createFile(host.dataDir().resolve("pg_wal").resolve(name));
+        FileOwner.like(host.dataDir()).own(file);
+      }
+      assertThat(host.postgres.unarchivedWal().keep(names)).isEmpty();
+      var kept = host.postgres.unarchivedWal().directories().getFirst();
+      var reader = new ArchiveReader(host.dataDir(), "cp %s/%%f %%p".formatted(archive));
+      var backlog = new ArchiveBacklog(WalName.segment(4, 0, 1 << 20), List.of());
+
+      new WalOffers(host.postgres, () -> Optional.of(reader))
+          .offer(
+              kept,
+              names,
+              Peers.of(host.name(), Optional.of(backlog), List.of()),
+              Lineage.ofWal(4, TimelineHistory.parse(used), 1 << 20));
+
+      assertThat(archive.resolve(names.getFirst())).hasContent(used);
+      assertThat(archive.resolve(names.getLast())).exists();
+      assertThat(kept.files()).isEmpty();
     }
   }
 

@@ -65,7 +65,8 @@ public record UnarchivedWal(Path dataDir, Path agentDir, Path controlDir) {
       return files;
     }
 
-    private boolean isPlaceholder(String name) throws IOException {
+    /** Whether it is the history file of a timeline ID that was skipped. */
+    public boolean isPlaceholder(String name) throws IOException {
       return !WalName.isSegment(name)
           && Files.readAllLines(path.resolve(name), StandardCharsets.ISO_8859_1).stream()
               .allMatch(it -> it.isBlank() || it.startsWith("#"));

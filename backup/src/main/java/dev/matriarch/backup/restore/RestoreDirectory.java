@@ -16,7 +16,6 @@ import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.ServerProcesses;
-import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.replacement.DataLayout;
 import dev.matriarch.replacement.DiskReserve;
@@ -133,16 +132,6 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
     StepFailure.unless(numbers.reserve(plan.timeline(), plan.newTimeline()));
     numbers.keep();
     server().prepare();
-  }
-
-  /**
-   * Removes the empty history files that stand for timelines up to {@code used}. The first primary
-   * would archive them over the real ones.
-   */
-  void releaseTimelines(int used) throws IOException {
-    for (var timeline = plan.timeline() + 1; timeline <= used; timeline++) {
-      DurableFiles.delete(path().resolve("pg_wal").resolve(WalName.history(timeline)));
-    }
   }
 
   /** Gives the stopped data the configuration files with which this member runs it. */

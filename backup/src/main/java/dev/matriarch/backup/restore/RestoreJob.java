@@ -129,7 +129,6 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
       server().cleanUp();
       RequiredWal.file(host).delete();
       directory.adoptConfiguration();
-      directory.releaseTimelines(steps.state().pause().orElseThrow().timeline());
     }
   }
 

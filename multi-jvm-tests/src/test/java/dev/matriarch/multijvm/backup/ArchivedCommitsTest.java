@@ -111,6 +111,9 @@ class ArchivedCommitsTest extends WithPgBackRest {
     standbys.forEach(it -> await("both rows", () -> it.tryQuery(ROWS).equals(Optional.of("1,2"))));
     assertThat(candidate.rest().post("/check-archive", "", TestCluster.TIMEOUT).body())
         .contains("\"timeline\"", "\"lsn\"");
+    await(
+        "a timeline that recover-majority has skipped",
+        () -> Files.exists(inArchive("00000002.history")));
   }
 
   private JvmNode start(String name) throws IOException {

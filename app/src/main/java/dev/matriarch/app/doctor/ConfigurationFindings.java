@@ -22,7 +22,6 @@ public final class ConfigurationFindings {
             .setOut(new PrintWriter(Writer.nullWriter()))
             .setErr(new PrintWriter(messages));
     var isValid = ConfigurationCheck.run(source, false, command) == 0;
-    var hint = "Edit %s.".formatted(source);
     var findings =
         messages
             .toString()
@@ -30,9 +29,18 @@ public final class ConfigurationFindings {
             .map(it ->
                 isValid || it.startsWith(WARNING)
                     ? Check.CONFIGURATION.warning(
-                        it.replaceFirst("^" + WARNING, ""), it.contains(". Run `") ? "" : hint)
-                    : Check.CONFIGURATION.error(it, hint))
+                        it.replaceFirst("^" + WARNING, ""),
+                        it.contains(". Run `") ? "" : hint(it, source))
+                    : Check.CONFIGURATION.error(it, hint(it, source)))
             .toList();
     return findings.isEmpty() ? List.of(Check.CONFIGURATION.ok(source + " is valid")) : findings;
+  }
+
+  /** Only the messages about a file that cannot be read mention the user. */
+  private static String hint(String message, ConfigurationSource source) {
+    return message.contains("this user")
+        ? "Check the path, and give the agent's user read access, for example with"
+            + " `chown root:postgres FILE` and `chmod 640 FILE`."
+        : "Edit %s.".formatted(source);
   }
 }

@@ -21,13 +21,15 @@ import java.util.stream.Stream;
 /**
  * Looks for services that would start a PostgreSQL in the agent's data directory, or on its port,
  * at the next boot: those of Debian's postgresql-common, those of the RPMs, and Patroni. Also looks
- * for backup timers that are stopped.
+ * for scheduled backups that do not run.
  *
  * @param etc {@code /etc}
  */
 record ServiceChecks(Path etc) {
   private static final String ENABLED = "systemd/system/multi-user.target.wants/";
   private static final String TIMERS = "systemd/system/timers.target.wants";
+  private static final String DEBIAN_BACKUP =
+      "pg_(?:dump|basebackup|receivewal)@([0-9.]+)-(.+)\\.(?:timer|service)";
 
   List<Finding> run(PostgresSettings settings) {
     var findings = new ArrayList<Finding>();
@@ -63,10 +65,32 @@ record ServiceChecks(Path etc) {
               "If it manages the same data directory, run `systemctl disable patroni`."));
     }
     stoppedTimers().ifPresent(findings::add);
+    orphanedBackups().ifPresent(findings::add);
     return findings.isEmpty()
         ? List.of(
             SERVICES.ok("neither a packaged service nor Patroni starts this PostgreSQL at boot"))
         : findings;
+  }
+
+  /** Debian's backup units need the postgresql.conf of their cluster, which an adoption ends. */
+  private Optional<Finding> orphanedBackups() {
+    var system = etc.resolve("systemd/system");
+    var units =
+        names(system, "postgresql@.*\\.wants").stream()
+            .flatMap(it -> names(system.resolve(it), DEBIAN_BACKUP).stream())
+            .filter(it ->
+                Files.notExists(
+                    etc.resolve(
+                        it.replaceFirst(DEBIAN_BACKUP, "postgresql/$1/$2/postgresql.conf"))))
+            .collect(Collectors.joining(" "));
+    return units.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            SERVICES.warning(
+                "these units take no backups, because their Debian cluster no longer exists: "
+                    + units,
+                "Take those backups in another way, and run `systemctl disable --now %s`."
+                    .formatted(units)));
   }
 
   /** Backup timers that are enabled but stopped, as after a removal of the package. */

@@ -157,6 +157,33 @@ final class ChecksTest {
   }
 
   @Test
+  void debiansBackupUnitsAreReportedOnceTheirClusterIsGone() throws IOException {
+    var checks = new ServiceChecks(folder);
+    var wants = "systemd/system/postgresql@15-main.service.wants/";
+    write(wants + "pg_dump@15-main.timer", "");
+    write(wants + "pg_receivewal@15-main.service", "");
+    write("postgresql/15/main/postgresql.conf", "");
+    assertThat(checks.run(postgres())).map(Finding::status).containsExactly(Status.OK);
+
+    Files.delete(folder.resolve("postgresql/15/main/postgresql.conf"));
+    assertThat(texts(checks.run(postgres()), Status.WARNING))
+        .singleElement()
+        .asString()
+        .endsWith(": pg_dump@15-main.timer pg_receivewal@15-main.service");
+  }
+
+  @Test
+  void theHintForAFileThatCannotBeReadIsAboutItsPermissions() throws IOException {
+    write("node.yml", "{cluster: {tls: {certfile: /gone, keyfile: /gone, cafile: /gone}}}");
+    var source = new ConfigurationSource(Optional.of(folder.resolve("node.yml")), Map.of());
+
+    assertThat(ConfigurationFindings.of(source))
+        .anyMatch(it -> it.text().contains("/gone"))
+        .allSatisfy(
+            it -> assertThat(it.hint()).contains(it.text().contains("/gone") ? "chown" : "Edit"));
+  }
+
+  @Test
   void aDebianClusterIsAnErrorIfItStartsAtBootOnTheSamePortOrData() throws IOException {
     var checks = new ServiceChecks(folder);
     write("postgresql/15/main/postgresql.conf", "#port = 1\nport = 5432 # comment\n");

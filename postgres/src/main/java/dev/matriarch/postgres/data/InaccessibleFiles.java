@@ -21,8 +21,7 @@ import java.util.stream.Stream;
  */
 public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
   private static final String GIVE_ACCESS =
-      "Move it out of the data directory, or give the owner of the data directory read and write"
-          + " access to it (chown, chmod u+rw).";
+      "Give the owner of the data directory read and write access to it (chown, chmod u+rw).";
 
   /**
    * For find and for PostgreSQL. Relation files are nearly all files, and the server creates them.

@@ -6,6 +6,7 @@ import dev.matriarch.backup.dump.DumpFiles;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.NonEmpty;
+import dev.matriarch.postgres.data.DataDirectoryMode;
 import dev.matriarch.postgres.data.InaccessibleFiles;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.WalLocation;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,9 +31,6 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
       List.of(Path.of("/var/lib/matriarch"), Path.of("/var/log/matriarch"));
 
   private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
-
-  /** 0700 and 0750: PostgreSQL refuses a data directory with more permissions. */
-  private static final String DATA_MODE = "rwx[r-]-[x-]---";
 
   private static final int INACCESSIBLE_MAX = 10;
 
@@ -124,12 +121,13 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
                   .formatted(directory),
               "Correct the path, or move its contents away.");
         }
-        var mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
-        if (!mode.matches(DATA_MODE)) {
+        var mode = new DataDirectoryMode(directory).excessive();
+        if (mode.isPresent()) {
           return DIRECTORIES.error(
-              "postgresql.data_dir %s has the permissions %s, with which PostgreSQL does not start"
-                  .formatted(directory, mode),
-              "Run `chmod 700 %s`.".formatted(directory));
+              "postgresql.data_dir %s has the permissions %s, but PostgreSQL allows at most rwxr-x---"
+                  .formatted(directory, mode.get()),
+              "Run `chmod 700 %s`, or the agent restricts them before the next start."
+                  .formatted(directory));
         }
       }
       return writable("postgresql.data_dir", directory);

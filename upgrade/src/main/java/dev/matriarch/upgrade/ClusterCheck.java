@@ -68,7 +68,7 @@ record ClusterCheck(
             (lacksLinks || plan.linked().contains(member) ? problems : notes)
                 .add("%s cannot link its table files: %s".formatted(member, reason)));
     var consumers = new LogicalConsumers(host, plan);
-    var subscriptions = new Subscriptions(host, plan);
+    var subscriptions = new SubscriptionCheck(host, plan);
     problems.addAll(subscriptions.problems());
     var logical = new Names();
     consumers.lost().forEach(logical::add);

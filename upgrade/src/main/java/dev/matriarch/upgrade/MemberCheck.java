@@ -88,7 +88,7 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
     var managed =
         EffectiveParameters.of(
             view.settings(), host.settings(), host.agent().scope(), binaries.version().traits());
-    new Subscriptions(host, plan).shortage(managed).ifPresent(problems::add);
+    new SubscriptionCheck(host, plan).shortage(managed).ifPresent(problems::add);
     new ParameterTrial(binaries)
         .refused(managed)
         .orElse(List.of())

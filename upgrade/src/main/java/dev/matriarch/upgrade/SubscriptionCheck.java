@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** What an upgrade requires of subscriptions and replication origins. The rehearsal omits them. */
-record Subscriptions(PostgresHost host, UpgradePlan plan) {
+record SubscriptionCheck(PostgresHost host, UpgradePlan plan) {
   private static final int DEFAULT_ORIGINS = 10;
 
   private static final String UNFINISHED =

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("upgrade")
-class SubscriptionsTest {
+class SubscriptionCheckTest {
   @Test
   void whatPgUpgradeWouldRefuseOrLoseIsKnownBeforeThePrimaryStops() throws Exception {
     try (var server = OldServer.start("17.10", "", "")) {
@@ -23,7 +23,7 @@ class SubscriptionsTest {
           CREATE TABLE t ();
           INSERT INTO pg_subscription_rel SELECT oid, 't'::regclass, 'd' FROM pg_subscription WHERE subname = 's3'
           """);
-      var subscriptions = new Subscriptions(host.postgres, server.plan(false));
+      var subscriptions = new SubscriptionCheck(host.postgres, server.plan(false));
 
       assertThat(subscriptions.lost()).containsExactly("origin importer");
       assertThat(subscriptions.problems())

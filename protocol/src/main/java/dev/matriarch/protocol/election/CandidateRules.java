@@ -198,7 +198,9 @@ final class CandidateRules {
       return;
     }
     if (refused.retryAfterMs() == 0) {
-      backOff(turn, "another member started a newer election");
+      if (!ForceRules.restart(turn)) {
+        backOff(turn, "another member started a newer election");
+      }
       return;
     }
     var askAgain = new HashMap<>(preparing.askAgainAt());

@@ -42,6 +42,31 @@ final class ForceRules {
         Optional.empty());
   }
 
+  /**
+   * Repeats a forced campaign in a newer term, after another campaign has overtaken it. The members
+   * keep campaigning even if none can win, whereas the operator asks only once. It is always safe
+   * to start a campaign.
+   *
+   * @return false if there is no forced campaign, or its time is over
+   */
+  static boolean restart(Transition turn) {
+    if (turn.role instanceof ElectionRole.Preparing preparing
+        && preparing.purpose() instanceof ElectionRole.Purpose.Lead lead
+        && lead.fetch().filter(it -> !turn.reached(endOfPatience(turn, it))).isPresent()
+        && !turn.hasLeader()) {
+      CandidateRules.prepare(turn, lead, preparing.fence(), Optional.empty());
+      return true;
+    }
+    return false;
+  }
+
+  /** Whether this is the campaign of another standby, which no operator has asked for. */
+  static boolean isOrdinary(Transition turn, ElectionMessage.Prepare prepare) {
+    return !prepare.ballot().candidate().equals(turn.self())
+        && !prepare.ordered()
+        && prepare.primaryOn().isEmpty();
+  }
+
   /** Why the candidate does not win yet; empty once there is nothing more to wait for. */
   static Optional<WinCheck> obstacle(
       Transition turn, ClusterRecord adopted, ElectionRole.Preparing preparing, ForcedFetch fetch) {

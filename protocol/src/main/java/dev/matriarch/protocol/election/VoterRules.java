@@ -54,6 +54,8 @@ final class VoterRules {
       // heartbeats returned, and the standby resumed streaming. A late report of that fence would
       // produce a "fenced" promise from a standby that is confirming commits.
       refuse(turn, ballot, Duration.ZERO);
+    } else if (ForceRules.isOrdinary(turn, prepare) && ForceRules.restart(turn)) {
+      refuse(turn, ballot, Duration.ZERO);
     } else if (blocked.isPositive()) {
       // Another node may still hold a lease that this voter granted, possibly before a restart. If
       // that leader is only partitioned, its primary accepts writes until the lease expires.

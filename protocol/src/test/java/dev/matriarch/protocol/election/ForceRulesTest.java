@@ -15,6 +15,7 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import java.util.Optional;
 import java.util.Set;
@@ -88,6 +89,48 @@ class ForceRulesTest {
   }
 
   @Test
+  void aCampaignInTheSameTermDoesNotEndTheForcedOne() {
+    var first = force(true).ballot();
+
+    node.hears(new ElectionMessage.Refused(C, first, first.term(), 0));
+
+    assertThat(node.ballot().term()).isEqualTo(first.term() + 1);
+    fencedAt(100).hears(promise(C, 100));
+    assertThat(fork()).isEqualTo(100);
+  }
+
+  @Test
+  void aCampaignInANewerTermDoesNotEndTheForcedOne() {
+    var term = force(true).ballot().term() + 1;
+
+    node.hears(prepare(term, Optional.empty(), false));
+
+    assertThat(node.ballot().term()).isEqualTo(term + 1);
+    fencedAt(100).hears(promise(C, 100));
+    assertThat(fork()).isEqualTo(100);
+  }
+
+  @Test
+  void theCandidateGivesWayToAPrimaryAndToAnotherOperator() {
+    var first = force(true).ballot();
+
+    node.hears(prepare(first.term() + 1, Optional.of(3), false));
+    node.hears(prepare(first.term() + 2, Optional.empty(), true));
+
+    assertThat(node.state.highestTerm()).isEqualTo(first.term() + 2);
+    assertThat(node.orders().fenceFor().orElseThrow().candidate()).isEqualTo(C);
+  }
+
+  @Test
+  void anOvertakenCampaignEndsAfterTenSecondsWithoutProgress() {
+    var first = force(true).ticksAfter(1).ticksAfter(10_000).ballot();
+
+    node.hears(new ElectionMessage.Refused(C, first, first.term(), 0));
+
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
+  }
+
+  @Test
   void anOperatorCanSkipTheFetch() {
     force(false).hears(promise(C, 200));
     assertThat(fork()).isEqualTo(100);
@@ -118,6 +161,12 @@ class ForceRulesTest {
         Optional.of(at(lsn)),
         true,
         true);
+  }
+
+  private static ElectionMessage.Prepare prepare(
+      long term, Optional<Integer> primaryOn, boolean ordered) {
+    return new ElectionMessage.Prepare(
+        new Ballot(term, C, Bench.store(C)), primaryOn, true, ordered, false);
   }
 
   private static Position at(long lsn) {

@@ -36,7 +36,7 @@
 
   <properties>
     <!-- The version, for all modules. -->
-    <revision>0.5.0</revision>
+    <revision>0.6.0</revision>
     <!-- The time of all entries of a jar, so that the same sources and JDK give the same jars. Its value has no meaning. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- Tests of a module that take longer are taken to hang, and fail. -->

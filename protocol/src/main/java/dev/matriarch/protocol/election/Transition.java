@@ -37,6 +37,7 @@ final class Transition {
   final Duration jitter;
   VoterState voter;
   Grant grant;
+  Duration quietUntil;
   LocalPostgres local;
   LeaderContact leaderContact;
   Suspicion suspicion;
@@ -60,6 +61,7 @@ final class Transition {
     this.jitter = jitter;
     voter = before.voter();
     grant = before.grant();
+    quietUntil = before.quietUntil();
     local = before.local();
     leaderContact = before.leaderContact();
     suspicion = before.suspicion();
@@ -120,10 +122,6 @@ final class Transition {
     return now.compareTo(deadline) >= 0;
   }
 
-  Duration quietUntil() {
-    return before.quietUntil();
-  }
-
   /**
    * How long a grant or the quiet period still prevents a promise to {@code candidate}. The stored
    * leader is exempt from the quiet period, since a forgotten grant would be its own.
@@ -137,7 +135,7 @@ final class Transition {
     }
     var byGrant = grant.blocks(candidate, now) ? grant.until().minus(now) : Duration.ZERO;
     var exempt = voter.leader().equals(Optional.of(candidate));
-    var byQuietPeriod = exempt || reached(quietUntil()) ? Duration.ZERO : quietUntil().minus(now);
+    var byQuietPeriod = exempt || reached(quietUntil) ? Duration.ZERO : quietUntil.minus(now);
     return byGrant.compareTo(byQuietPeriod) > 0 ? byGrant : byQuietPeriod;
   }
 
@@ -249,7 +247,7 @@ final class Transition {
         new ElectionState(
             voter,
             grant,
-            quietUntil(),
+            quietUntil,
             local,
             leaderContact,
             suspicion,

@@ -298,7 +298,8 @@ final class VoterRules {
   }
 
   /**
-   * Ends the grant early. A delayed release from an earlier term must not end the current grant.
+   * Ends the grant early, also one that this voter has forgotten in a restart. A delayed release
+   * from an earlier term must not end the current grant.
    */
   static void onRelease(Transition turn, ElectionMessage.Release release) {
     if (!release.ballot().equals(turn.voter.version().ballot())
@@ -306,6 +307,7 @@ final class VoterRules {
       return;
     }
     turn.grant = new Grant(turn.grant.holder(), turn.now);
+    turn.quietUntil = turn.now;
     AddressLeaseRules.onRelease(turn, release.from());
     var switchover =
         release

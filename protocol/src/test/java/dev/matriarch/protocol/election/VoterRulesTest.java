@@ -162,6 +162,23 @@ class VoterRulesTest {
   }
 
   @Test
+  void onlyAReleaseOfTheStoredTermEndsTheQuietPeriod() {
+    var restarted = new Bench(voter.state.voter()).reports(Bench.standby(100));
+    var prepare = new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false);
+
+    restarted.hears(release(4)).hears(prepare);
+    assertThat(restarted.sent(C, ElectionMessage.Promise.class)).isEmpty();
+
+    restarted.hears(release(5)).hears(prepare);
+    assertThat(restarted.sent(C, ElectionMessage.Promise.class)).hasSize(1);
+  }
+
+  private static ElectionMessage.Release release(long term) {
+    return new ElectionMessage.Release(
+        ballot(term, B), Optional.of(C), Optional.empty(), Optional.empty(), Optional.empty());
+  }
+
+  @Test
   void aRunningPrimaryWithoutLeasePromisesNothingToOthers() {
     voter
         .reports(Bench.primary(3))

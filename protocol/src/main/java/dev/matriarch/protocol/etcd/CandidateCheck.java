@@ -64,9 +64,15 @@ final class CandidateCheck {
     return new CandidateCheck(view).obstacle();
   }
 
-  /** Why this member cannot be the leader even if the leader key already has its name. */
+  /**
+   * Why this member cannot be the leader even if the leader key already has its name. An old backup
+   * may have replaced its data while the agent was down.
+   */
   static Optional<String> unfitness(RaceView view) {
-    return new CandidateCheck(view).unfitness();
+    var check = new CandidateCheck(view);
+    return check
+        .unfitness()
+        .or(() -> Optional.of(LAGS).filter(_ -> !check.runsAsPrimary() && check.lagsTooFar()));
   }
 
   /** Whether an operator has requested a failover to this member while there was no leader. */
@@ -125,7 +131,7 @@ final class CandidateCheck {
     if (isRequested(view.self()) && view.memory().released()) {
       return new RaceVerdict.Campaign(reason());
     }
-    if (!isRequested(view.self()) && lag() > view.local().lagMaxBytes()) {
+    if (lagsTooFar()) {
       return new RaceVerdict.Defer(LAGS, hasDiverged());
     }
     return view.answers().map(this::compare).orElseGet(RaceVerdict.Ask::new);
@@ -251,6 +257,10 @@ final class CandidateCheck {
    */
   private boolean isForced() {
     return isRequested(view.self()) && request.flatMap(FailoverKey::leader).isEmpty();
+  }
+
+  private boolean lagsTooFar() {
+    return !isRequested(view.self()) && lag() > view.local().lagMaxBytes();
   }
 
   /** How many bytes this member is behind the last position that a leader reported. */

@@ -275,6 +275,22 @@ class LeadershipTest {
   }
 
   @Test
+  void aLeaderThatReturnsWithAnOldBackupDoesNotResumeItsLeadership() {
+    var a = settled();
+    var timeline = record(a).timeline();
+    a.reports(EtcdBench.primary(timeline, 5000));
+    node("b").reports(standby(timeline, 5000));
+    bench.passes(TTL.multipliedBy(3));
+
+    var restored = bench.starts("a", standby(timeline, 200));
+    bench.passes(SECOND);
+
+    assertThat(restored.state.because()).contains("exceeds maximum_lag_on_failover");
+    bench.untilLeads(node("b"));
+    assertThat(restored.leads()).isFalse();
+  }
+
+  @Test
   void aPrimaryRetakesALeaderKeyThatEtcdHasLost() {
     var a = settled();
     var timeline = record(a).timeline();

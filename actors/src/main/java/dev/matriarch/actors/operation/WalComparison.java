@@ -48,6 +48,11 @@ record WalComparison(PostgresHost host) {
         case ControlData.Reading.Unreadable(var reason) ->
             OperationResult.of(Operation.COMPARE_WAL, new Outcome.Failed(reason));
         case ControlData.Reading.Read(var control) -> {
+          var replaced =
+              RejoinRules.ifReplaced(node.data().systemIdentifier(), control.systemIdentifier());
+          if (replaced.isPresent()) {
+            yield result(replaced.get(), against);
+          }
           var canRewind =
               host.settings().rewinds(dynamic)
                   && (control.walLogHints() || control.dataChecksums());

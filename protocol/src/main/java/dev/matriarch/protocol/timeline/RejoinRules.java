@@ -48,6 +48,16 @@ public final class RejoinRules {
     };
   }
 
+  /**
+   * Why the WAL is not compared at all. In a pause, an operator may have put another cluster's data
+   * into the directory since it was observed, and timelines say nothing across clusters.
+   */
+  public static Optional<Verdict> ifReplaced(Optional<String> observedIdentifier, String found) {
+    return observedIdentifier
+        .filter(it -> !it.equals(found))
+        .map(_ -> new Verdict.Unknown("the data directory has just been replaced"));
+  }
+
   /** Why a standby leader does not compare its WAL with this server of the source yet. */
   public static Optional<Verdict> beforeSource(
       StandbyCluster source, Endpoint server, boolean isPrimary, int timeline, int ownTimeline) {

@@ -54,6 +54,13 @@ class RejoinRulesTest {
         .isPresent();
   }
 
+  @Test
+  void dataThatWasReplacedSinceItsObservationIsNotCompared() {
+    assertThat(RejoinRules.ifReplaced(Optional.of("7001"), "7001")).isEmpty();
+    assertThat(RejoinRules.ifReplaced(Optional.of("7001"), "7002"))
+        .containsInstanceOf(Verdict.Unknown.class);
+  }
+
   private static StandbyCluster source(Endpoint... hosts) {
     return new StandbyCluster(List.of(hosts), Optional.empty(), new TreeMap<>(), List.of());
   }

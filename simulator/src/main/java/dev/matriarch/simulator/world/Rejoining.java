@@ -88,15 +88,18 @@ final class Rejoining {
           case PRIMARY_UNCLEAN -> Divergence.Origin.CRASHED_PRIMARY;
         };
     var verdict =
-        RejoinRules.against(
-            new Divergence.LocalWal(
-                origin,
-                origin == Divergence.Origin.STOPPED_PRIMARY
-                    ? new Position(postgres.timeline(), postgres.checkpoint().lsn().next())
-                    : postgres.checkpoint()),
-            new Divergence.LeaderWal(theirs.timeline(), theirs.history()),
-            true,
-            node.followsSource() && !(leader instanceof SourceCluster));
+        RejoinRules.ifReplaced(
+                node.data().systemIdentifier(), postgres.wal.get().systemIdentifier())
+            .orElseGet(() ->
+                RejoinRules.against(
+                    new Divergence.LocalWal(
+                        origin,
+                        origin == Divergence.Origin.STOPPED_PRIMARY
+                            ? new Position(postgres.timeline(), postgres.checkpoint().lsn().next())
+                            : postgres.checkpoint()),
+                    new Divergence.LeaderWal(theirs.timeline(), theirs.history()),
+                    true,
+                    node.followsSource() && !(leader instanceof SourceCluster)));
     switch (verdict) {
       case RejoinRules.Verdict.Fit _ -> {
         // Its upstream may have changed timelines since it was followed.

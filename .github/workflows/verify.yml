@@ -49,7 +49,7 @@ jobs:
       TIER: ${{ matrix.tier }}
     steps:
       - name: Install Git and the tools of a Debian host
-        run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates e2fsprogs git jq util-linux-extra zstd
+        run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates e2fsprogs git jq libatomic1 util-linux-extra zstd
       - uses: actions/checkout@v5
         with:
           # Some suites build earlier releases.
@@ -57,6 +57,9 @@ jobs:
           persist-credentials: false
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - uses: actions/cache@v4
         with:
           path: /root/.m2/repository

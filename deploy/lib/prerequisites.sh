@@ -3,6 +3,10 @@
 # shellcheck source=deploy/src/main/dist/libexec/server-programs.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/../src/main/dist/libexec/server-programs.sh"
 
+prerequisites_maven=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)/maven.sh
+# Set here, because Maven may be unpacked in a subshell. Until then the directory does not exist.
+PATH=$("$prerequisites_maven")/bin:$PATH
+
 say() { printf '%s\n' "$*" >&2; }
 die() {
   say "error: $1"
@@ -21,7 +25,7 @@ prerequisites_say_release() {
     debian-12 | debian-13) ;;
     *)
       say "This script is tested on Debian 12 and 13, but this system is $(prerequisites_release). If a package cannot be installed, install it" \
-        'manually: a JDK 25, Maven, PostgreSQL 13 to 19 (server, client and contrib), HAProxy, PgBouncer, iproute2, procps.'
+        'manually: a JDK 25, Maven 3.10, PostgreSQL 13 to 19 (server, client and contrib), HAProxy, PgBouncer, iproute2, procps.'
       ;;
   esac
 }
@@ -109,6 +113,23 @@ prerequisites_install() {
     esac
   done
   ((${#packages[@]} == 0)) || prerequisites_install_packages "${packages[@]}"
+  if [[ " $* " == *' maven '* ]] && ! prerequisites_has_current_maven; then
+    "$prerequisites_maven" --unpack >/dev/null || exit 2
+    hash -r
+  fi
+}
+
+prerequisites_has_current_maven() {
+  local version
+  version=$(JAVA_HOME=${JAVA25_HOME:-${JAVA_HOME:-}} mvn -B -q --version 2>/dev/null | grep -Eom 1 '[0-9]+[.][0-9]+[.][0-9]+') || return 1
+  printf '3.10\n%s\n' "$version" | sort --version-sort --check=quiet
+}
+
+# Debian's packages are too old.
+prerequisites_require_node() {
+  local version
+  version=$(node --version 2>/dev/null) && prerequisites_on_path npm && printf 'v26\n%s\n' "$version" | sort --version-sort --check=quiet ||
+    die "Node.js 26 or later is required, with npm, but ${version:-none} is on the PATH. Install it, for example with: micromamba create -p DIRECTORY -c conda-forge nodejs=26" 2
 }
 
 # A release of Debian has one version; the PostgreSQL project has packages of all, and Debian the program that adds them.

@@ -62,14 +62,14 @@ modules_from_npm() {
 }
 
 obtain_node_modules() {
-  prerequisites_on_path npm || prerequisites_install_packages nodejs npm
+  prerequisites_require_node
   unpack_for Drivers "node-$(digest "$sources/package-lock.json")"
   [[ -d $target ]] || unpack_once "$target" modules_from_npm
   echo "$target/node_modules"
 }
 
 jars_from_maven() {
-  try mvn -B -q -f "$sources/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory="$work/new"
+  try mvn -B -q -f "$sources/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies -DoutputDirectory="$work/new"
 }
 
 obtain_jars() {

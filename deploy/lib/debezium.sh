@@ -10,7 +10,7 @@ version=${1:-}
 [[ $version =~ ^[0-9]+[.][0-9]+[.][0-9]+$ ]] || { echo 'usage: debezium.sh VERSION, such as 3.7.1' >&2; exit 2; }
 
 from_maven() {
-  try mvn -B -q -f "$lib/debezium/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+  try mvn -B -q -f "$lib/debezium/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
     -Ddebezium.version="$version.Final" -DincludeScope=runtime -DoutputDirectory="$work/new"
 }
 

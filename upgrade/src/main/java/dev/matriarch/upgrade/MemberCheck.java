@@ -78,7 +78,7 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
     } catch (StepFailure e) {
       problems.add(StepFailure.reason(e));
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private List<String> ofSettings(Programs programs, UpgradeDirectories directories)

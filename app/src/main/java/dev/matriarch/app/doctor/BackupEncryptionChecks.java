@@ -46,7 +46,7 @@ public record BackupEncryptionChecks(NodeView view) {
                         "Once the key is copied to this host, run as root `matriarch install --backup-key-file %s`."
                             .formatted(BackupKey.FILE))
                     .about(it.value())));
-    return findings;
+    return List.copyOf(findings);
   }
 
   private String distributing(EncryptionRules rules) {

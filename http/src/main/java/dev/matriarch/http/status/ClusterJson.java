@@ -174,7 +174,7 @@ final class ClusterJson {
           new ClusterReport.PgBouncer(
               program.version(), program.preparedStatements(), pooler.clients()));
     }
-    return all;
+    return List.copyOf(all);
   }
 
   private static ClusterReport.Prewarm prewarm(Warmth warmth) {

@@ -85,7 +85,7 @@ public final class Leftovers {
         found.add("%s leads and has the slot %s, which nobody uses".formatted(node, slot));
       }
     }
-    return found;
+    return List.copyOf(found);
   }
 
   private static List<String> files(JvmNode node) {

@@ -81,7 +81,7 @@ public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings s
           files.add(entry);
         }
       }
-      return files;
+      return List.copyOf(files);
     } catch (NoSuchFileException e) {
       return List.of();
     }

@@ -73,7 +73,7 @@ final class RefusedLookups {
               BackgroundTask.start(
                   "pgbouncer-lookups", () -> tryLogins(primary, role, tls(config), entries)));
     }
-    return found;
+    return Set.copyOf(found);
   }
 
   /**

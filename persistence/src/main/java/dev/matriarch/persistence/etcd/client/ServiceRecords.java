@@ -81,7 +81,7 @@ record ServiceRecords(String server) {
             target(String.valueOf(record)).ifPresent(found::add);
           }
         }
-        return found;
+        return List.copyOf(found);
       } finally {
         directory.close();
       }

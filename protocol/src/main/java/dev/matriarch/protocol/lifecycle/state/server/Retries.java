@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -33,7 +34,7 @@ public record Retries(
         waiting.add(operation);
       }
     });
-    return waiting;
+    return Collections.unmodifiableSet(waiting);
   }
 
   public Retries delay(Operation operation, Duration until) {

@@ -80,7 +80,7 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
       }
       PgBouncerAdvice.of(console.settings())
           .forEach(it -> findings.add(PGBOUNCER.warning(name + ": " + it.finding(), it.hint())));
-      return findings;
+      return List.copyOf(findings);
     } catch (IOException e) {
       return List.of(
           members.isEmpty() && Files.notExists(included())

@@ -5,6 +5,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,7 +48,7 @@ final class SharedSettings {
                 .orElse(value.replaceAll("\\s*,\\s*", ",")));
       }
     }
-    return values;
+    return Collections.unmodifiableMap(values);
   }
 
   private static String listed(Collection<String> values) {

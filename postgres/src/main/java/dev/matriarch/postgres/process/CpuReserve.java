@@ -40,7 +40,10 @@ public final class CpuReserve {
     var cpus = CpuAffinity.of(0).cardinality();
     // A previous agent may have ended during an overload.
     var isReserved = adjust(dataDir, isHostOverloaded(cpus));
-    while (cpus > 1) {
+    if (cpus <= 1) {
+      return;
+    }
+    while (true) {
       var due = System.nanoTime() + CHECK_EVERY.toNanos();
       LockSupport.parkNanos(CHECK_EVERY.toNanos());
       if (isReserved) {

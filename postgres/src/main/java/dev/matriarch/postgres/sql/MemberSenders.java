@@ -29,6 +29,6 @@ public final class MemberSenders {
         pids.addAll(Sql.rows(connection, QUERY, row -> row.getInt(1), member.value()));
       }
     }
-    return pids;
+    return Set.copyOf(pids);
   }
 }

@@ -113,7 +113,7 @@ public final class AcceptDataPolicy {
     if (StandbyCluster.isIn(view.record().orElseThrow().config())) {
       problems.add("the data of a standby cluster cannot be replaced");
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private static Optional<String> ofRecord(NodeView view) {
@@ -148,7 +148,7 @@ public final class AcceptDataPolicy {
           "%s is being reinitialized or rewound. Wait until that has ended."
               .formatted(self.node()));
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private static List<String> ofReachable(MemberStatus member) {

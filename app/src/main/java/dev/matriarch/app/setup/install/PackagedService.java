@@ -95,7 +95,7 @@ final class PackagedService {
     }
     // Debian's unit only triggers one unit for each cluster, and does not wait for them.
     onPort.forEach(it -> systemctl("stop", it));
-    return steps;
+    return List.copyOf(steps);
   }
 
   /** As {@link #stopping}, for the host of a server that is adopted. Nothing is stopped. */

@@ -37,7 +37,7 @@ final class ForceRules {
     // Only fenced standbys have exact positions and can fetch, so asynchronous mode is fenced too.
     CandidateRules.prepare(
         turn,
-        new ElectionRole.Purpose.Lead(reason, true, fetch),
+        ElectionRole.Purpose.Lead.forced(reason, turn.now).withFetch(fetch),
         fetches || turn.isSynchronous(),
         Optional.empty());
   }
@@ -52,7 +52,7 @@ final class ForceRules {
   static boolean restart(Transition turn) {
     if (turn.role instanceof ElectionRole.Preparing preparing
         && preparing.purpose() instanceof ElectionRole.Purpose.Lead lead
-        && lead.fetch().filter(it -> !turn.reached(endOfPatience(turn, it))).isPresent()
+        && lastProgress(lead).filter(it -> !turn.reached(endOfPatience(turn, it))).isPresent()
         && !turn.hasLeader()) {
       CandidateRules.prepare(turn, lead, preparing.fence(), Optional.empty());
       return true;
@@ -126,7 +126,8 @@ final class ForceRules {
         && !turn.isSynchronous()
         && WinRules.adopted(turn, next).isEmpty()) {
       // Too few voters could be fenced, which asynchronous mode does not require of them.
-      CandidateRules.prepare(turn, lead.withFetch(Optional.empty()), Optional.empty());
+      CandidateRules.prepare(
+          turn, ElectionRole.Purpose.Lead.forced(lead.reason(), turn.now), Optional.empty());
     } else if (turn.local.promotable()) {
       WinRules.tryWin(turn, next);
     }
@@ -138,7 +139,16 @@ final class ForceRules {
   }
 
   private static Duration endOfPatience(Transition turn, ForcedFetch fetch) {
-    return fetch.advancedAt().plus(rounds(turn, STANDSTILL_ROUNDS));
+    return endOfPatience(turn, fetch.advancedAt());
+  }
+
+  private static Duration endOfPatience(Transition turn, Duration lastProgress) {
+    return lastProgress.plus(rounds(turn, STANDSTILL_ROUNDS));
+  }
+
+  /** Empty if the campaign is not forced. */
+  private static Optional<Duration> lastProgress(ElectionRole.Purpose.Lead lead) {
+    return lead.fetch().map(ForcedFetch::advancedAt).or(lead::forcedAt);
   }
 
   private static boolean hasAdvanced(Transition turn, ForcedFetch fetch) {

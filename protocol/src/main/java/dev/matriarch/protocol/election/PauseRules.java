@@ -49,7 +49,7 @@ final class PauseRules {
   /** Whether an operator has requested the campaign. */
   static boolean isRequestedByOperator(ElectionRole.Purpose purpose) {
     return switch (purpose) {
-      case ElectionRole.Purpose.Lead(_, var acceptsLoss, _) -> acceptsLoss;
+      case ElectionRole.Purpose.Lead lead -> lead.acceptsLoss();
       case ElectionRole.Purpose.Caretaker _, ElectionRole.Purpose.Inherit _ -> true;
     };
   }

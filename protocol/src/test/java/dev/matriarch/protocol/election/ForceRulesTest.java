@@ -20,6 +20,8 @@ import dev.matriarch.protocol.record.Incarnation;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a forced candidate fetches, and how long it waits. */
 class ForceRulesTest {
@@ -88,9 +90,10 @@ class ForceRulesTest {
         .matches(ElectionMessage.PreVote::proposing);
   }
 
-  @Test
-  void aCampaignInTheSameTermDoesNotEndTheForcedOne() {
-    var first = force(true).ballot();
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aCampaignInTheSameTermDoesNotEndTheForcedOne(boolean fetches) {
+    var first = force(fetches).ballot();
 
     node.hears(new ElectionMessage.Refused(C, first, first.term(), 0));
 
@@ -99,9 +102,10 @@ class ForceRulesTest {
     assertThat(fork()).isEqualTo(100);
   }
 
-  @Test
-  void aCampaignInANewerTermDoesNotEndTheForcedOne() {
-    var term = force(true).ballot().term() + 1;
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aCampaignInANewerTermDoesNotEndTheForcedOne(boolean fetches) {
+    var term = force(fetches).ballot().term() + 1;
 
     node.hears(prepare(term, Optional.empty(), false));
 
@@ -126,6 +130,19 @@ class ForceRulesTest {
     var first = force(true).ticksAfter(1).ticksAfter(10_000).ballot();
 
     node.hears(new ElectionMessage.Refused(C, first, first.term(), 0));
+
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
+  }
+
+  @Test
+  void withoutAFetchTheCampaignIsRepeatedForTenSeconds() {
+    force(false);
+
+    for (var halfSeconds = 0; halfSeconds < 20; halfSeconds++) {
+      assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
+      var ballot = node.ticksAfter(500).ballot();
+      node.hears(new ElectionMessage.Refused(C, ballot, ballot.term(), 0));
+    }
 
     assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }

@@ -82,7 +82,7 @@ final class LossLedger {
 
   private static boolean mayLose(ElectionRole.Purpose purpose) {
     return switch (purpose) {
-      case ElectionRole.Purpose.Lead(_, var acceptsLoss, _) -> acceptsLoss;
+      case ElectionRole.Purpose.Lead lead -> lead.acceptsLoss();
       case ElectionRole.Purpose.Inherit _ -> false;
       case ElectionRole.Purpose.Caretaker _ -> true;
     };

@@ -199,8 +199,8 @@ public final class Narration {
 
   private static String purpose(ElectionRole.Purpose purpose) {
     return switch (purpose) {
-      case ElectionRole.Purpose.Lead(var reason, var acceptsLoss, _) ->
-          reason + (acceptsLoss ? ", whatever is lost" : "");
+      case ElectionRole.Purpose.Lead lead ->
+          lead.reason() + (lead.acceptsLoss() ? ", whatever is lost" : "");
       case ElectionRole.Purpose.Inherit(var reason) -> reason;
       case ElectionRole.Purpose.Caretaker _ -> "to apply a change while nobody leads";
     };

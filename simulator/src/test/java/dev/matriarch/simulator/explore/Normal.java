@@ -103,8 +103,8 @@ final class Normal {
 
   private static ElectionRole.Purpose of(ElectionRole.Purpose purpose) {
     return switch (purpose) {
-      case ElectionRole.Purpose.Lead(_, var acceptsLoss, var fetch) ->
-          new ElectionRole.Purpose.Lead("the leader is lost", acceptsLoss, fetch);
+      case ElectionRole.Purpose.Lead(_, var forcedAt, var fetch) ->
+          new ElectionRole.Purpose.Lead("the leader is lost", forcedAt.map(_ -> NOW), fetch);
       case ElectionRole.Purpose.Inherit it -> it;
       case ElectionRole.Purpose.Caretaker caretaker -> caretaker;
     };

@@ -106,17 +106,26 @@ public sealed interface ElectionRole {
      * To become the leader.
      *
      * @param reason for the history
-     * @param acceptsLoss whether an operator has accepted that acknowledged commits may be lost
-     * @param fetch present if the candidate fetches what it can before it accepts that loss
+     * @param forcedAt when the campaign began, if an operator has forced it
+     * @param fetch present if the candidate fetches what it can before it accepts a loss
      */
-    record Lead(String reason, boolean acceptsLoss, Optional<ForcedFetch> fetch)
+    record Lead(String reason, Optional<Duration> forcedAt, Optional<ForcedFetch> fetch)
         implements Purpose {
       public static Lead because(String reason) {
-        return new Lead(reason, false, Optional.empty());
+        return new Lead(reason, Optional.empty(), Optional.empty());
+      }
+
+      public static Lead forced(String reason, Duration now) {
+        return new Lead(reason, Optional.of(now), Optional.empty());
+      }
+
+      /** Whether an operator has accepted that acknowledged commits may be lost. */
+      public boolean acceptsLoss() {
+        return forcedAt.isPresent();
       }
 
       public Lead withFetch(Optional<ForcedFetch> next) {
-        return new Lead(reason, acceptsLoss, next);
+        return new Lead(reason, forcedAt, next);
       }
     }
 

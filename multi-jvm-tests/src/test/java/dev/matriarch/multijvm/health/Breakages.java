@@ -94,6 +94,11 @@ final class Breakages {
               PRIMARY_STAYS,
               it -> it.suspend(it.standby, "pgbouncer .*")),
           reported(
+              "pgbouncer-without-descriptors",
+              "pgbouncer_failing",
+              PRIMARY_STAYS,
+              Breakages::denyDescriptors),
+          reported(
               "repository-unwritable",
               "archive_failing",
               PRIMARY_STAYS,
@@ -240,6 +245,15 @@ final class Breakages {
     cluster.asPostgres("prlimit", pid, "--nproc=1:").require();
     Await.pause(THREAD_SHORTAGE);
     cluster.asPostgres("prlimit", pid, "--nproc=" + limit.strip() + ":").require();
+  }
+
+  private static void denyDescriptors(Scene scene) {
+    var cluster = scene.watched.cluster();
+    var pid = "--pid=" + scene.processes(scene.standby, "pgbouncer .*")[0];
+    var limit = cluster.asPostgres("prlimit", pid, "--nofile", "--noheadings", "-oSOFT").require();
+    cluster.asPostgres("prlimit", pid, "--nofile=1:").require();
+    scene.repairBy(
+        () -> cluster.asPostgres("prlimit", pid, "--nofile=" + limit.strip() + ":").require());
   }
 
   /** Like an application that leaks connections, it also takes those that become free later. */

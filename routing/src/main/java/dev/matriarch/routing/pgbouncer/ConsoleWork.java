@@ -42,6 +42,7 @@ final class ConsoleWork implements AutoCloseable {
   private final OperatorHolds holds = new OperatorHolds();
   private final DatabaseList databases;
   private final RefusedLookups refusedLookups;
+  private final AcceptProbe probe;
   private Optional<Console> console = Optional.empty();
 
   /** Whether the console waits for the answer to PAUSE. It accepts nothing else meanwhile. */
@@ -80,6 +81,7 @@ final class ConsoleWork implements AutoCloseable {
     loginFiles = LoginFiles.of(host.agent());
     this.logins = logins;
     refusedLookups = new RefusedLookups(host);
+    probe = new AcceptProbe(socket);
   }
 
   PoolerState initialState() {
@@ -148,6 +150,7 @@ final class ConsoleWork implements AutoCloseable {
     }
     if (isUnchanged) {
       clients = Optional.of(open.countClients());
+      probe.look(HostClock.now());
     }
     return found.target();
   }
@@ -176,8 +179,18 @@ final class ConsoleWork implements AutoCloseable {
     return clients;
   }
 
+  /** Whether new clients wait unanswered, although the console works. */
+  boolean ignoresNewClients() {
+    return probe.isOverdue();
+  }
+
   /** What is wrong although PgBouncer may route, worded to follow its name. */
   Optional<String> trouble() {
+    if (ignoresNewClients()) {
+      return Optional.of(
+          "does not accept new connections. If its log says \"Too many open files\", raise"
+              + " LimitNOFILE with `systemctl edit pgbouncer`, and restart it.");
+    }
     return isOutdated
         ? Optional.of(
             "could not reload its configuration, and would not follow a failover. Correct the error"
@@ -387,6 +400,7 @@ final class ConsoleWork implements AutoCloseable {
 
   @Override
   public void close() {
+    probe.close();
     console.ifPresent(Console::close);
     console = Optional.empty();
     isPausing = false;

@@ -199,7 +199,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
             if (latest.filter(NodeState::isInMaintenance).isPresent()) {
               report = report.withClients(console.clients());
             }
-            if (problems.about(ADMISSION).isPresent()) {
+            if (problems.about(ADMISSION).isPresent() || console.ignoresNewClients()) {
               report = report.lockedOut();
             }
             reportProblem(

@@ -54,6 +54,7 @@ class ConsoleWorkTest {
   private TestInstance server;
   private TestHost host;
   private Path socket;
+  private long pid;
 
   /** Evicts as a new agent does. */
   static final class Eviction {
@@ -151,6 +152,7 @@ class ConsoleWorkTest {
     var process =
         new ProcessBuilder(PgCommand.asUser(PgFixture.OS_USER, List.of(program, "-q", "" + file)))
             .start();
+    pid = process.pid();
     opened.addFirst(() -> process.destroyForcibly().waitFor());
     TestHost.eventually("PgBouncer listens", () -> Files.exists(socket));
   }
@@ -234,6 +236,59 @@ class ConsoleWorkTest {
     onConsole("RELOAD");
     assertRoutes(work, primary);
     assertThat(work.trouble()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24", "newest"})
+  void aLackOfFileDescriptorsIsFoundUntilItEnds(String version) throws Exception {
+    start(version);
+    var work = work(Map.of("postgres", ""), new Problems());
+    var primary = Optional.of(new Endpoint("127.0.0.1", server.port));
+    assertRoutes(work, primary);
+
+    limitOpenFiles(1);
+    TestHost.eventually("the finding", () -> ignoresNewClients(work, primary));
+    assertThat(work.trouble().orElseThrow()).contains("LimitNOFILE");
+
+    limitOpenFiles(1024);
+    TestHost.eventually("the end of the finding", () -> !ignoresNewClients(work, primary));
+    assertThat(work.trouble()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24", "newest"})
+  void aFullOrPausedPgBouncerAcceptsTheProbeAndDoesNotLogIt(String version) throws Exception {
+    var log = host.root().resolve("log");
+    start(version, "auth_type = trust\nlogfile = " + log);
+    var console =
+        closedLater(
+            new Console(
+                Console.command(host.postgres.resources().tools().found().orElseThrow(), socket)));
+    var _ = console.run("SET max_client_conn = 1");
+    var _ = console.run("PAUSE");
+    var before = Files.readString(log);
+    var probe = closedLater(new AcceptProbe(socket));
+
+    probe.look(Duration.ZERO);
+
+    TestHost.eventually(
+        "the answer",
+        () -> {
+          probe.look(Duration.ofMinutes(1));
+          return !probe.isOverdue();
+        });
+    assertThat(log).hasContent(before);
+  }
+
+  private static boolean ignoresNewClients(ConsoleWork work, Optional<Endpoint> primary) {
+    assertRoutes(work, primary);
+    return work.ignoresNewClients();
+  }
+
+  private void limitOpenFiles(int count) {
+    var _ =
+        TestInstance.run(
+            PgFixture.OS_USER, "prlimit", "--pid=" + pid, "--nofile=%d:".formatted(count));
   }
 
   @ParameterizedTest

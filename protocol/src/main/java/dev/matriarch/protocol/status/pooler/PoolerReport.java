@@ -59,7 +59,8 @@ public record PoolerReport(
 
   public enum State {
     /**
-     * Its console does not answer, or it does not route or cannot log in to the last known primary.
+     * Its console does not answer, it accepts no connections, or it does not route or cannot log in
+     * to the last known primary.
      */
     UNAVAILABLE,
     OPEN,

@@ -98,6 +98,7 @@ final class ElectionAgent extends Program implements Leadership {
     saves = SaveQueue.of(host.disk, saves.stallsAfter());
     fenced = FencedVoters.NONE;
     unobserved.clear();
+    world.memberChanges.agentStarts(host.id);
     state = rules.booted(host.disk, host.now());
     var gossip =
         new Gossip(

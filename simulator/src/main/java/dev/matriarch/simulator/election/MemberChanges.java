@@ -131,6 +131,13 @@ public final class MemberChanges {
     }
   }
 
+  /** A new agent knows only its files, and not where the previous one has heard the others. */
+  void agentStarts(NodeId node) {
+    if (!known.isEmpty()) {
+      known.put(node, saved(node));
+    }
+  }
+
   /** What {@code recover-majority} reads from the files of this member. */
   KnownMembers saved(NodeId node) {
     return known.isEmpty()

@@ -30,6 +30,9 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
   private static final String SKIPPED =
       ".*/(lost[+]found|(base|PG_[^/]+)/[0-9]+/[0-9]+(_[a-z]+)?([.][0-9]+)?)";
 
+  /** pg_rewind reads no temporary file in a subdirectory, but removes those of its target. */
+  private static final String SKIPPED_ON_SOURCE = "^(" + SKIPPED + "|[.]/.+/pgsql_tmp.*)$";
+
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
@@ -170,7 +173,7 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
       return Optional.empty();
     }
     try {
-      Sql.execute(source, OPEN_ALL, "^" + SKIPPED + "$");
+      Sql.execute(source, OPEN_ALL, SKIPPED_ON_SOURCE);
     } catch (SQLException e) {
       var error = String.valueOf(e.getMessage()).replaceAll("(?s)^ERROR: |\\n.*", "");
       var where = "on its source %s: %s".formatted(sourceName, error);

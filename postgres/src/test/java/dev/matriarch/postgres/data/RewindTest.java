@@ -188,6 +188,19 @@ class RewindTest {
     assertThat(a.query("SELECT count(*) FROM t")).isEqualTo("0");
   }
 
+  /** The link exists for as long as the source archives WAL that it has set aside. */
+  @Test
+  void temporaryFilesOfTheSourceDoNotDelayARewind() throws Exception {
+    promote(2);
+    a.execute("INSERT INTO t VALUES (7)");
+    a.stop();
+    var kept = Files.createDirectory(b.dataDir().resolveSibling("kept"));
+    Files.createSymbolicLink(b.dataDir().resolve("pg_wal/pgsql_tmp.unarchived"), kept);
+    stray(b, "pg_wal/pgsql_tmp.unarchived/has-links", "---------");
+
+    assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Done.class);
+  }
+
   @Test
   void rewindWaitsForFilesOnWhichItWouldFailHalfWay() throws Exception {
     promote(2);

@@ -202,7 +202,9 @@ final class FirstRecord {
         .position()
         .filter(it ->
             adopted.systemIdentifier().isEmpty()
-                || (isOfCluster(it, adopted) && adopted.isInGeneration(it.timeline())));
+                || (isOfCluster(it, adopted)
+                    && adopted.isInGeneration(it.timeline())
+                    && !MajorityRecovery.hasAbandoned(adopted, it.timeline())));
   }
 
   private static ClusterRecord onNewTimeline(

@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Gatherers;
 
 /**
  * Recovers a cluster that has permanently lost a majority of its voters. One survivor becomes the
@@ -47,6 +48,21 @@ public final class MajorityRecovery {
         !record.history().isEmpty()
             && count(record.history().getLast().term()) < count(record.term());
     return record.elected().filter(it -> !isBeforeRecovery || record.voterNodes().contains(it));
+  }
+
+  /**
+   * Whether a recovery has skipped this timeline, and no later leader has continued it. Only lost
+   * members can be on it, and the operator has given up their commits.
+   */
+  public static boolean hasAbandoned(ClusterRecord record, int timeline) {
+    var history = record.history();
+    return history.stream().noneMatch(it -> it.parent().equals(Optional.of(timeline)))
+        && history.stream()
+            .gather(Gatherers.windowSliding(2))
+            .anyMatch(it ->
+                count(it.getFirst().term()) < count(it.getLast().term())
+                    && it.getFirst().timeline() < timeline
+                    && timeline < it.getLast().timeline());
   }
 
   /** Whether a member list is the first of a recovered cluster. */

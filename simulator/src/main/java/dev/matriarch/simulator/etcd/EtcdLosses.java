@@ -111,20 +111,16 @@ final class EtcdLosses {
 
   /** The member that an operator must fail over to, if too much was lost for an election. */
   Optional<EtcdHost> lastResort() {
+    var sync = world.service.model.keys().sync().value();
+    var lacksQuorum =
+        sync.filter(it -> it.members().stream().filter(this::isIntact).count() <= it.quorum())
+            .isPresent();
     return world.hosts().stream()
         .filter(this::hasClusterData)
+        // In synchronous mode a restored backup is not elected, however recent it is.
+        .filter(it -> lacksQuorum || sync.isEmpty() || isIntact(it.id))
         .max(Comparator.comparing(it -> it.postgres.position()))
-        .filter(this::hasLostTooMuch);
-  }
-
-  private boolean hasLostTooMuch(EtcdHost best) {
-    var keys = world.service.model.keys();
-    var lacksQuorum =
-        keys.sync()
-            .value()
-            .filter(it -> it.members().stream().filter(this::isIntact).count() <= it.quorum())
-            .isPresent();
-    return lacksQuorum || (!lost.isEmpty() && lag(best) > world.setup.lagMaxBytes());
+        .filter(best -> lacksQuorum || (!lost.isEmpty() && lag(best) > world.setup.lagMaxBytes()));
   }
 
   private boolean isIntact(NodeId member) {

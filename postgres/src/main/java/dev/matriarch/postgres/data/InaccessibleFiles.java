@@ -30,8 +30,11 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
   private static final String SKIPPED =
       ".*/(lost[+]found|(base|PG_[^/]+)/[0-9]+/[0-9]+(_[a-z]+)?([.][0-9]+)?)";
 
-  /** pg_rewind reads no temporary file in a subdirectory, but removes those of its target. */
-  private static final String SKIPPED_ON_SOURCE = "^(" + SKIPPED + "|[.]/.+/pgsql_tmp.*)$";
+  /** What pg_rewind does not read on its source, and only removes from its target. */
+  private static final String NOT_COPIED =
+      "[.]/(.+/pgsql_tmp.*|pg_(dynshmem|notify|replslot|serial|snapshots|stat_tmp|subtrans)/.+"
+          + "|(.+/)?(pg_internal[.]init[^/]*|backup_label|backup_manifest|tablespace_map"
+          + "|(postgresql[.]auto[.]conf|current_logfiles)[.]tmp|postmaster[.](pid|opts)))";
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -173,7 +176,7 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
       return Optional.empty();
     }
     try {
-      Sql.execute(source, OPEN_ALL, SKIPPED_ON_SOURCE);
+      Sql.execute(source, OPEN_ALL, "^(%s|%s)$".formatted(SKIPPED, NOT_COPIED));
     } catch (SQLException e) {
       var error = String.valueOf(e.getMessage()).replaceAll("(?s)^ERROR: |\\n.*", "");
       var where = "on its source %s: %s".formatted(sourceName, error);
@@ -193,18 +196,21 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
         "the data is unchanged, because pg_rewind would fail %s. %s".formatted(where, GIVE_ACCESS));
   }
 
-  /** A file that the source lacks is only removed, which needs no access to it. */
+  /** A file that is not copied from the source is only removed, which needs no access to it. */
   private Optional<Entry> unwritable(Connection source) throws SQLException {
     for (var entry : find()) {
       if (entry.kind() == Kind.LINK || entry.kind() == Kind.SOCKET || isSetAside(entry)) {
         continue;
       }
-      if (entry.isDirectory()
-          || Sql.value(source, "SELECT size FROM pg_stat_file(?, true)", entry.path())
-              .isPresent()) {
+      if (entry.isDirectory() || isCopied(source, entry.path())) {
         return Optional.of(entry);
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean isCopied(Connection source, String path) throws SQLException {
+    return !("./" + path).matches(NOT_COPIED)
+        && Sql.value(source, "SELECT size FROM pg_stat_file(?, true)", path).isPresent();
   }
 }

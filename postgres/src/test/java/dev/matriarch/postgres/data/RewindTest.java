@@ -188,15 +188,33 @@ class RewindTest {
     assertThat(a.query("SELECT count(*) FROM t")).isEqualTo("0");
   }
 
-  /** The link exists for as long as the source archives WAL that it has set aside. */
   @Test
-  void temporaryFilesOfTheSourceDoNotDelayARewind() throws Exception {
+  void filesThatAreNotCopiedDoNotDelayARewind() throws Exception {
     promote(2);
     a.execute("INSERT INTO t VALUES (7)");
     a.stop();
+    // The link exists for as long as the source archives WAL that it has set aside.
     var kept = Files.createDirectory(b.dataDir().resolveSibling("kept"));
     Files.createSymbolicLink(b.dataDir().resolve("pg_wal/pgsql_tmp.unarchived"), kept);
     stray(b, "pg_wal/pgsql_tmp.unarchived/has-links", "---------");
+    var excluded =
+        List.of(
+            "pg_stat_tmp/notes",
+            "pg_replslot/notes",
+            "pg_dynshmem/notes",
+            "pg_notify/notes",
+            "pg_serial/notes",
+            "pg_snapshots/notes",
+            "pg_subtrans/notes",
+            "base/pgsql_tmp.notes",
+            "global/pg_internal.init.old",
+            "backup_manifest",
+            "current_logfiles.tmp",
+            "postgresql.auto.conf.tmp");
+    for (var path : excluded) {
+      stray(a, path, "---------");
+      stray(b, path, "---------");
+    }
 
     assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Done.class);
   }

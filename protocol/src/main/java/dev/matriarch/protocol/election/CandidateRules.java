@@ -107,7 +107,7 @@ final class CandidateRules {
   static boolean isWithinMaximumLag(Transition turn, ClusterRecord record) {
     return turn.leaderContact
         .leaderPosition()
-        .filter(it -> it.timeline() <= record.timeline() && record.isInGeneration(it.timeline()))
+        .filter(it -> it.timeline() <= record.timeline() && !record.hasGivenUp(it.timeline()))
         .filter(it -> loss(turn.local.position(), it, record) > turn.local.lagMaxBytes())
         .isEmpty();
   }

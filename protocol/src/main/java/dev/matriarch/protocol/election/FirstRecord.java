@@ -202,9 +202,7 @@ final class FirstRecord {
         .position()
         .filter(it ->
             adopted.systemIdentifier().isEmpty()
-                || (isOfCluster(it, adopted)
-                    && adopted.isInGeneration(it.timeline())
-                    && !MajorityRecovery.hasAbandoned(adopted, it.timeline())));
+                || (isOfCluster(it, adopted) && !adopted.hasGivenUp(it.timeline())));
   }
 
   private static ClusterRecord onNewTimeline(

@@ -122,6 +122,11 @@ public record ClusterRecord(
     return generation.filter(it -> walTimeline <= it.lastTimeline()).isEmpty();
   }
 
+  /** Whether an operator gave up this timeline, by replacing the data or recovering a majority. */
+  public boolean hasGivenUp(int walTimeline) {
+    return !isInGeneration(walTimeline) || MajorityRecovery.hasAbandoned(this, walTimeline);
+  }
+
   /** Whether the data has been replaced, and no leader has been elected since. */
   public boolean awaitsFirstLeader() {
     return generation.isPresent() && elected.isEmpty();

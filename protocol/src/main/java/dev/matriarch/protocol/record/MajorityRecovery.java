@@ -54,7 +54,7 @@ public final class MajorityRecovery {
    * Whether a recovery has skipped this timeline, and no later leader has continued it. Only lost
    * members can be on it, and the operator has given up their commits.
    */
-  public static boolean hasAbandoned(ClusterRecord record, int timeline) {
+  static boolean hasAbandoned(ClusterRecord record, int timeline) {
     var history = record.history();
     return history.stream().noneMatch(it -> it.parent().equals(Optional.of(timeline)))
         && history.stream()

@@ -138,6 +138,10 @@ final class ConsoleWork implements AutoCloseable {
       load(primary, false);
       found = DatabasesFile.loaded(open);
     }
+    // The cause of a failed reload can pass, as a lack of file descriptors does.
+    if (primary.isPresent() && found.target().isPresent() && !found.target().equals(primary)) {
+      reloadBy = Optional.of(HostClock.now());
+    }
     // Until the postponed reload, a newer text is not expected to be loaded.
     if (reloadBy.isEmpty() && primary.isPresent() && found.target().equals(primary)) {
       isOutdated = loaded.filter(found::isOf).isEmpty();
@@ -235,7 +239,10 @@ final class ConsoleWork implements AutoCloseable {
         return;
       }
       reloadBy = Optional.empty();
-      open.ask("RELOAD").error().ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
+      var error = open.ask("RELOAD").error();
+      if (!isKnown || isNewLogin) {
+        error.ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
+      }
       reloadedAt = HostClock.now();
       loaded = Optional.of(text);
       if (!isolation.isIn(includesLogins ? loginFiles.written().values() : Map.of())) {

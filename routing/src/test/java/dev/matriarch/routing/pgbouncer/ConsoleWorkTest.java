@@ -257,6 +257,27 @@ class ConsoleWorkTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"1.18", "1.24", "newest"})
+  void aFailoverIsFollowedAsSoonAsTheReloadWorksAgain(String version) throws Exception {
+    start(version);
+    var work = work(Map.of("postgres", ""), new Problems());
+    var lost = Optional.of(host.endpoint());
+    var next = Optional.of(new Endpoint("127.0.0.1", server.port));
+    assertRoutes(work, lost);
+
+    limitOpenFiles(1);
+    for (var check = 0; check < 3; check++) {
+      assertThat(work.perform(new PoolerAction.Route(next)))
+          .isEqualTo(new PoolerResult.Routed(lost));
+    }
+
+    limitOpenFiles(1024);
+    assertRoutes(work, next);
+    assertThat(inTransaction("postgres").isValid(0)).isTrue();
+    assertThat(work.trouble()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24", "newest"})
   void aFullOrPausedPgBouncerAcceptsTheProbeAndDoesNotLogIt(String version) throws Exception {
     var log = host.root().resolve("log");
     start(version, "auth_type = trust\nlogfile = " + log);

@@ -154,6 +154,12 @@ public final class PgBouncers {
     Objects.requireNonNull(processes.get(node)).close();
   }
 
+  /** Returns what ends the shortage. */
+  public Runnable denyDescriptors(JvmNode node) {
+    var pid = Objects.requireNonNull(processes.get(node)).process().pid();
+    return ResourceLimit.FILE_DESCRIPTORS.exhaust(cluster, pid);
+  }
+
   /** The address for clients, with PgBouncer's port in place of PostgreSQL's. */
   public Place place(JvmNode node) {
     return new Place(

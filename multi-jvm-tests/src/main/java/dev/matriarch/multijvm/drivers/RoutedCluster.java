@@ -26,10 +26,10 @@ public final class RoutedCluster implements AutoCloseable {
   public static final String ROLE = "shop";
   public static final String PASSWORD = "counter";
 
+  static final int POOLED_PORT = 5002;
   static final int READ_PORT = 5003;
 
   private static final int DIRECT_PORT = 5000;
-  private static final int POOLED_PORT = 5002;
 
   private final TestCluster hosts;
   private final PgBouncers poolers;
@@ -97,6 +97,10 @@ public final class RoutedCluster implements AutoCloseable {
 
   public TestCluster hosts() {
     return hosts;
+  }
+
+  PgBouncers poolers() {
+    return poolers;
   }
 
   public Router router() {

@@ -95,6 +95,22 @@ abstract class RecommendedRoute extends WithApplications {
   }
 
   @Test
+  void aPgBouncerWithoutFileDescriptorsGetsNoClientsAndFollowsAFailoverAfterward() {
+    var leader = hosts.leader();
+    var exhausted = hosts.others(leader).getFirst();
+    toRepair(cluster.poolers().denyDescriptors(exhausted));
+    hosts.await(
+        "HAProxy to avoid the PgBouncer of " + exhausted,
+        TestCluster.TIMEOUT,
+        () -> cluster.routes(RoutedCluster.POOLED_PORT, hosts.others(exhausted)));
+    run(pooled());
+
+    assertSessionsEndedWithTheHost(through("dead leader", () -> powerOff(leader)));
+
+    assertReturnCausesNoError("former leader and the file descriptors");
+  }
+
+  @Test
   void everyDriverResumesAfterTheDeathOfAQuorumStandby() {
     survivesTheDeathOf(firstAsStandby(), "quorum standby");
   }

@@ -8,6 +8,7 @@ import static dev.matriarch.multijvm.health.Breakage.cured;
 import static dev.matriarch.multijvm.health.Breakage.reported;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.ResourceLimit;
 import dev.matriarch.multijvm.health.Client.Service;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -239,21 +240,14 @@ final class Breakages {
   }
 
   private static void denyThreads(Scene scene) {
-    var cluster = scene.watched.cluster();
-    var pid = "--pid=" + scene.primary.agentPid().orElseThrow();
-    var limit = cluster.asPostgres("prlimit", pid, "--nproc", "--noheadings", "-oSOFT").require();
-    cluster.asPostgres("prlimit", pid, "--nproc=1:").require();
+    var pid = scene.primary.agentPid().orElseThrow();
+    var restore = ResourceLimit.THREADS.exhaust(scene.watched.cluster(), pid);
     Await.pause(THREAD_SHORTAGE);
-    cluster.asPostgres("prlimit", pid, "--nproc=" + limit.strip() + ":").require();
+    restore.run();
   }
 
   private static void denyDescriptors(Scene scene) {
-    var cluster = scene.watched.cluster();
-    var pid = "--pid=" + scene.processes(scene.standby, "pgbouncer .*")[0];
-    var limit = cluster.asPostgres("prlimit", pid, "--nofile", "--noheadings", "-oSOFT").require();
-    cluster.asPostgres("prlimit", pid, "--nofile=1:").require();
-    scene.repairBy(
-        () -> cluster.asPostgres("prlimit", pid, "--nofile=" + limit.strip() + ":").require());
+    scene.repairBy(scene.watched.poolers().denyDescriptors(scene.standby)::run);
   }
 
   /** Like an application that leaks connections, it also takes those that become free later. */

@@ -121,7 +121,7 @@ final class Scene implements AutoCloseable {
     repairBy(() -> OsProcess.signal("CONT", processes(node, title)));
   }
 
-  long[] processes(JvmNode node, String title) {
+  private long[] processes(JvmNode node, String title) {
     return LongStream.of(watched.cluster().processes(node))
         .filter(it -> OsProcess.title(it).matches(title))
         .toArray();

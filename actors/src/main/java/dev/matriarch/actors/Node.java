@@ -353,7 +353,7 @@ public final class Node {
         yield Behaviors.same();
       }
       case Reloaded() -> {
-        host.ifPresent(it -> it.resources().reloadRequested().set(true));
+        host.ifPresent(it -> it.resources().reloadDue().set(true));
         yield pass(new Supervisor.Task(NodeTask.CONFIGURE));
       }
       case IsIdle(var replyTo) -> pass(new Supervisor.IsIdle(replyTo));

@@ -137,7 +137,7 @@ class AccessTest {
         .isEqualTo(new Outcome.Done("unchanged"));
     assertThat(ServedCertificates.of(host.endpoint())).isEqualTo(first);
 
-    host.postgres.resources().reloadRequested().set(true);
+    host.postgres.resources().reloadDue().set(true);
     configure(tls);
     assertThat(ServedCertificates.of(host.endpoint())).hasSize(1).isNotEqualTo(first);
   }

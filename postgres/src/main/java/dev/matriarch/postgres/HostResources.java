@@ -28,7 +28,8 @@ import java.util.function.Supplier;
  * @param syncSetting writes {@code synchronous_standby_names}
  * @param generation the data generation in the newest local cluster record
  * @param feed present while the standby needs the backup repository
- * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
+ * @param reloadDue PostgreSQL needs a reload even if no file changes: an operator has requested
+ *     one, or a failed attempt or the previous agent may have written files without one
  * @param repositoryWasRead a command has read the backup repository, and may have found what the
  *     leader's report does not show yet
  * @param restoredCopy the condition for the copy of a restore
@@ -45,7 +46,7 @@ public record HostResources(
     SlotFiles slotFiles,
     Latest<Optional<Generation>> generation,
     Latest<Optional<RepositoryFeed>> feed,
-    AtomicBoolean reloadRequested,
+    AtomicBoolean reloadDue,
     AtomicBoolean repositoryWasRead,
     Latest<Optional<Condition>> restoredCopy,
     Latest<Optional<String>> bootstrapActivity,
@@ -69,7 +70,7 @@ public record HostResources(
         new SlotFiles(settings.dataDir()),
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),
-        new AtomicBoolean(),
+        new AtomicBoolean(true),
         new AtomicBoolean(),
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),

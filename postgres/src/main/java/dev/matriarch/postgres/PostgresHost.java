@@ -370,8 +370,12 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
    * @param limit restricts a standby's {@code restore_command}
    */
   public Outcome configure(DynamicSettings dynamic, RestoreLimit limit) {
-    return withTools(
-        tools -> files().configure(tools, dynamic, limit, resources.reloadRequested()));
+    var isDue = resources.reloadDue().getAndSet(false);
+    var outcome = withTools(tools -> files().configure(tools, dynamic, limit, isDue));
+    if (outcome instanceof Outcome.Failed) {
+      resources.reloadDue().set(true);
+    }
+    return outcome;
   }
 
   public StandbyFence.Target fencePlace(Tools tools) {

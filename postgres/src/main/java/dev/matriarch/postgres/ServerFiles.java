@@ -44,7 +44,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -129,11 +128,9 @@ public record ServerFiles(
   /**
    * Writes the files of a running server, and reloads it if one has changed.
    *
-   * @param requested forces the reload, and is cleared by it: PostgreSQL also reads certificates
-   *     and other files that the agent does not write
+   * @param isDue forces the reload; see {@link HostResources#reloadDue}
    */
-  Outcome configure(
-      Tools tools, DynamicSettings dynamic, RestoreLimit limit, AtomicBoolean requested) {
+  Outcome configure(Tools tools, DynamicSettings dynamic, RestoreLimit limit, boolean isDue) {
     if (writePasswords() instanceof Outcome.Failed failed) {
       return failed;
     }
@@ -152,7 +149,7 @@ public record ServerFiles(
                 Optional.of(PgConnection.local(settings))),
             conf.writeIdent(settings.pgIdent()),
             conf.keepCopies());
-    var changed = false;
+    var changed = isDue;
     for (var result : results) {
       switch (result) {
         case PgConf.Result.NotWritten(var reason) -> {
@@ -161,7 +158,6 @@ public record ServerFiles(
         case PgConf.Result.Written(var its) -> changed |= its;
       }
     }
-    changed |= requested.getAndSet(false);
     return changed ? new PgReload(settings.dataDir()).run() : new Outcome.Done("unchanged");
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -12,6 +13,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -110,6 +112,48 @@ class ConfigurationReviewTest {
     }
     assertThat(review.problems(host.dynamic(), false)).isEmpty();
     TestHost.eventually("the new value", () -> host.answers("SHOW work_mem", "8MB"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whatAFailedAttemptHasWrittenIsLoadedAfterTheNext(boolean byNewAgent) throws Exception {
+    var value = byNewAgent ? "11MB" : "12MB";
+    var dynamic = dynamic(Map.of("work_mem", value), HBA);
+    var changedHba = List.of(HBA.getFirst(), "host all all 192.0.2.1/32 reject");
+    var obstacle = obstruct("pg_hba.conf");
+    assertThat(
+            host.postgres.configure(
+                dynamic(Map.of("work_mem", value), changedHba), RestoreLimit.NONE))
+        .isInstanceOf(Outcome.Failed.class);
+    Files.delete(obstacle);
+
+    var agent =
+        byNewAgent
+            ? new PostgresHost(
+                () -> host.agent, HostResources.of(() -> host.agent, Path.of("/bin/true")))
+            : host.postgres;
+    PgFixture.assertDone(agent.configure(dynamic, RestoreLimit.NONE));
+
+    TestHost.eventually("the new value", () -> host.answers("SHOW work_mem", value));
+  }
+
+  @Test
+  void aFailureToAddTheAgentsLinesToTheOperatorsFileIsNoSuccess() throws Exception {
+    var file = Files.write(host.dataDir().resolve("pg_hba.conf"), HBA);
+    var dynamic = dynamic(Map.of(), List.of());
+    var obstacle = obstruct("pg_hba.conf");
+    assertThat(host.postgres.configure(dynamic, RestoreLimit.NONE))
+        .isInstanceOf(Outcome.Failed.class);
+    Files.delete(obstacle);
+
+    PgFixture.assertDone(host.postgres.configure(dynamic, RestoreLimit.NONE));
+    assertThat(file).content().contains("replication");
+  }
+
+  /** Makes the replacement of a file fail, as a full disk does, until the result is deleted. */
+  private Path obstruct(String name) throws Exception {
+    var temporary = AtomicWriter.unfinished(host.dataDir().resolve(name));
+    return Files.createDirectories(temporary.resolve("obstacle"));
   }
 
   @ParameterizedTest

@@ -6,6 +6,8 @@ import dev.matriarch.postgres.conf.PgConf.Result;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.OwnedFile;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -79,9 +81,20 @@ record HbaFile(ConfLocation place, String header, Optional<PgConnection> server)
       var access = new AgentHbaLines(text.substring(top.length()), needs);
       return replace(file.toRealPath(), top + access.text(), access);
     } catch (IOException e) {
-      LOG.warn("could not add the lines that the agents need to {}: {}", file, e.toString());
+      var reason = "could not add the lines that the agents need to %s: %s".formatted(file, e);
+      if (server.isPresent() && !isReadOnly(file, e)) {
+        return new Result.NotWritten(reason);
+      }
+      LOG.warn("{}", reason);
       return new Result.Written(false);
     }
+  }
+
+  /** A file that is a mount point, as in a container, fails when it is renamed over. */
+  private static boolean isReadOnly(Path file, IOException failure) {
+    return failure instanceof AccessDeniedException
+        || (failure instanceof FileSystemException it && it.getOtherFile() != null)
+        || !Files.isWritable(file);
   }
 
   private Result replace(Path file, String text, AgentHbaLines access) throws IOException {

@@ -98,7 +98,7 @@ public final class SyncScene implements AutoCloseable {
             site.slotFiles(),
             site.generation(),
             site.feed(),
-            site.reloadRequested(),
+            site.reloadDue(),
             site.repositoryWasRead(),
             site.restoredCopy(),
             site.bootstrapActivity(),

@@ -15,6 +15,10 @@ import java.util.Set;
 /** Keeps PgBouncer's lookup working in every database of one running primary. For one thread. */
 public final class LookupUpkeep {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** Well below the 5 s for which DROP DATABASE waits for the database's sessions to end. */
+  private static final Duration FIRST_TIMEOUT = Duration.ofSeconds(1);
+
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
 
   /** Only a superuser can have changed the function meanwhile. */
@@ -53,7 +57,7 @@ public final class LookupUpkeep {
           || !last.function().equals(function)
           || HostClock.now().compareTo(last.until()) >= 0) {
         var failure =
-            ensure(server.in(database.name()), function)
+            ensure(server.in(database.name()), function, connection)
                 .map(it ->
                     "%s in database %s: %s".formatted(LookupFunction.FAILURE, database.name(), it));
         checked.put(
@@ -70,8 +74,19 @@ public final class LookupUpkeep {
         .or(() -> denied);
   }
 
-  private static Optional<String> ensure(PgConnection database, LookupFunction function) {
-    try (var connection = database.open(PgConnection.SHORT_JOB, TIMEOUT)) {
+  /** The login can wait for a command that in turn waits for PgBouncer's idle sessions. */
+  private static Optional<String> ensure(
+      PgConnection database, LookupFunction function, Connection open) throws SQLException {
+    if (attempt(database, function, FIRST_TIMEOUT).isEmpty()) {
+      return Optional.empty();
+    }
+    LookupRole.endBlockingSessions(open, function.role());
+    return attempt(database, function, TIMEOUT);
+  }
+
+  private static Optional<String> attempt(
+      PgConnection database, LookupFunction function, Duration timeout) {
+    try (var connection = database.open(PgConnection.SHORT_JOB, timeout)) {
       return failure(function.ensure(connection));
     } catch (SQLException e) {
       return Optional.of(String.valueOf(e.getMessage()));

@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -85,6 +86,39 @@ class LookupRoleTest {
     try (var connection = connect(as)) {
       Sql.execute(connection, sql);
     }
+  }
+
+  @Test
+  void aDatabaseCanBeDroppedJustBeforeItsFunctionIsChecked() throws Exception {
+    server.execute("CREATE DATABASE dropped");
+    server.execute("CREATE DATABASE slow");
+    var local = server.postgres.local();
+    var lookups = PgConnection.to(server.endpoint(), role).in("dropped");
+    try (var _ = lookups.open("test", TestHost.PATIENCE);
+        var slow = local.in("slow").open("test", TestHost.PATIENCE);
+        var connection = server.connect();
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      // The newest database is checked first.
+      Sql.execute(slow, "BEGIN; LOCK pg_proc");
+      var function = new LookupFunction(role.username(), List.of());
+      var _ = threads.submit(() -> new LookupUpkeep().run(local, connection, function));
+      awaitLock("NOT granted");
+      var drop =
+          threads.submit(() -> {
+            server.execute("DROP DATABASE dropped");
+            return true;
+          });
+      awaitLock("classid = 'pg_database'::regclass AND mode = 'AccessExclusiveLock'");
+      Sql.execute(slow, "ROLLBACK");
+
+      assertThat(drop.get()).isTrue();
+    }
+  }
+
+  private void awaitLock(String condition) throws Exception {
+    TestHost.eventually(
+        condition,
+        () -> server.answers("SELECT count(*) > 0 FROM pg_locks WHERE " + condition, "t"));
   }
 
   @Test

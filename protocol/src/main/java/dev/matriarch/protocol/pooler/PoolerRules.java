@@ -98,7 +98,8 @@ public final class PoolerRules {
   private static Routing routing(
       Routing before, PoolerAction.Work work, PoolerResult result, Duration now) {
     var primary = work instanceof PoolerAction.Route(var wanted) ? wanted : before.primary();
-    var isStale = before.isStale() && !(work instanceof PoolerAction.Evict);
+    var isEvicted = work instanceof PoolerAction.Evict && result instanceof PoolerResult.Done;
+    var isStale = before.isStale() && !isEvicted;
     var checkAt = now.plus(CHECK_EVERY);
     return switch (result) {
       case PoolerResult.Routed(var target) ->

@@ -125,6 +125,18 @@ class PoolerRulesTest {
   }
 
   @Test
+  void aFailedEvictionIsRepeatedAfterASecond() {
+    goal = new PoolerGoal(NEW, Optional.empty(), false);
+    expect(PoolerAction.Route.class, new PoolerResult.Routed(NEW));
+    expect(PoolerAction.Evict.class, new PoolerResult.Failed("the disk is full"));
+    assertThat(next()).isEqualTo(new PoolerAction.Wait(now.plusSeconds(1)));
+    expect(PoolerAction.Resume.class, DONE);
+    expect(PoolerAction.Route.class, new PoolerResult.Routed(NEW));
+    expect(PoolerAction.Evict.class, DONE);
+    expect(PoolerAction.Route.class, new PoolerResult.Routed(NEW));
+  }
+
+  @Test
   void anUpgradeExtendsThePauseByItsLimit() {
     goal = new PoolerGoal(OLD, Optional.of(new Hold(1, true, Optional.of(300_000L))), false);
 

@@ -48,7 +48,7 @@ record ClientEvictions(Console console, PendingUndo undo) {
         it -> !managed.contains(it) && (file.isUnread() || file.databases().contains(it)));
     if (!databases.isEmpty()) {
       log(stale);
-      kill(databases);
+      var _ = kill(databases);
     }
   }
 
@@ -60,7 +60,9 @@ record ClientEvictions(Console console, PendingUndo undo) {
     }
     log(stale);
     if (stale.needsKill()) {
-      kill(stale.databases());
+      if (!kill(stale.databases())) {
+        throw new IOException("its connections to the previous primary are still open");
+      }
       return;
     }
     stale.killClients(console);
@@ -116,8 +118,10 @@ record ClientEvictions(Console console, PendingUndo undo) {
    * KILL ends idle clients too, and pauses each database. It frees the pools, but leaves the
    * clients that are proving their password. Such a client would join the next pool in that memory,
    * and run its queries as another role. So no login may begin, and these must have ended.
+   *
+   * @return false if they have not
    */
-  void kill(Set<String> databases) throws IOException {
+  boolean kill(Set<String> databases) throws IOException {
     var entries =
         console.run("SHOW DATABASES", it -> databases.contains(it.get("name"))).stream()
             .filter(it -> "0".equals(it.get("paused")))
@@ -139,7 +143,8 @@ record ClientEvictions(Console console, PendingUndo undo) {
     // A live server finishes the lookups in progress within that time.
     Console.Condition isQuiet =
         () -> !Console.await(PoolerRules.QUIET, () -> awaitsPassword(names));
-    if (isQuiet.holds() || endLoginsUntil(isQuiet, HostClock.now())) {
+    var isSafe = isQuiet.holds() || endLoginsUntil(isQuiet, HostClock.now());
+    if (isSafe) {
       for (var command : commands("KILL", closed)) {
         var _ = console.ask(command);
       }
@@ -150,6 +155,7 @@ record ClientEvictions(Console console, PendingUndo undo) {
     for (var command : commands("ENABLE", enabled)) {
       var _ = console.ask(command);
     }
+    return isSafe;
   }
 
   /** A client whose lookup is running has a link, and KILL ends it with that server connection. */

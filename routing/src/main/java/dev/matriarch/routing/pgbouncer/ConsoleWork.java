@@ -13,6 +13,7 @@ import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +32,7 @@ final class ConsoleWork implements AutoCloseable {
    */
   private static final Duration POSTPONED_MAX = Duration.ofSeconds(5);
 
+  private static final Duration REPEAT_MAX = Duration.ofMinutes(1);
   private static final String POOL_SIZE = "default_pool_size";
 
   private final PostgresHost host;
@@ -65,6 +67,7 @@ final class ConsoleWork implements AutoCloseable {
   private Optional<Integer> clients = Optional.empty();
   private Optional<Duration> reloadBy = Optional.empty();
   private Duration reloadedAt = HostClock.now();
+  private Duration repeatAfter = Duration.ZERO;
   private Optional<Endpoint> routedTo = Optional.empty();
 
   ConsoleWork(
@@ -122,6 +125,9 @@ final class ConsoleWork implements AutoCloseable {
       reroute(primary.get());
     }
     routedTo = primary;
+    if (undo.isLeftOver()) {
+      resume();
+    }
     var open = console();
     if (primary.isPresent() && (isNewLogin || isUnchanged)) { // otherwise clients are waiting
       observeLogins(primary);
@@ -138,13 +144,12 @@ final class ConsoleWork implements AutoCloseable {
       load(primary, false);
       found = DatabasesFile.loaded(open);
     }
-    // The cause of a failed reload can pass, as a lack of file descriptors does.
-    if (primary.isPresent() && found.target().isPresent() && !found.target().equals(primary)) {
-      reloadBy = Optional.of(HostClock.now());
-    }
     // Until the postponed reload, a newer text is not expected to be loaded.
     if (reloadBy.isEmpty() && primary.isPresent() && found.target().equals(primary)) {
       isOutdated = loaded.filter(found::isOf).isEmpty();
+    }
+    if (primary.isPresent() && reloadBy.isEmpty()) {
+      repeatFailedReload(found, primary);
     }
     if (isUnchanged && undo.isEmpty()) {
       holds.look(open, HostClock.now());
@@ -159,6 +164,23 @@ final class ConsoleWork implements AutoCloseable {
     return found.target();
   }
 
+  /**
+   * The cause of a failure can pass, as a lack of file descriptors does. Otherwise the intervals
+   * grow, because a reload that fails halfway can still renew all server connections.
+   */
+  private void repeatFailedReload(DatabasesFile.Loaded found, Optional<Endpoint> primary) {
+    var now = HostClock.now();
+    if (found.target().isEmpty() || loaded.filter(found::isOf).isPresent()) {
+      repeatAfter = Duration.ZERO;
+    } else if (now.minus(reloadedAt).compareTo(repeatAfter) >= 0) {
+      reloadBy = Optional.of(found.target().equals(primary) ? now.plus(POSTPONED_MAX) : now);
+      repeatAfter =
+          ignoresNewClients()
+              ? Duration.ZERO
+              : Collections.min(List.of(repeatAfter.multipliedBy(2).plusSeconds(1), REPEAT_MAX));
+    }
+  }
+
   private void endFutileWaits(Endpoint primary) throws IOException {
     var futile =
         isCutOff
@@ -166,7 +188,7 @@ final class ConsoleWork implements AutoCloseable {
             : refusedLookups.find(console(), config, primary);
     if (!futile.isEmpty()) {
       try {
-        evictions().kill(futile);
+        var _ = evictions().kill(futile);
       } finally {
         resume();
       }

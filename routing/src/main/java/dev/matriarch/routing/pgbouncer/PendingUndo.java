@@ -16,11 +16,15 @@ final class PendingUndo {
     List<String> command() throws IOException;
   }
 
+  private static final long NO_HOLD = 0;
+
   private final HoldFile file;
   private final Psql psql;
 
   /** Also in the file, but the script may have removed that before a late PAUSE. */
   private List<String> commands = List.of();
+
+  private long hold = NO_HOLD;
 
   PendingUndo(HoldFile file, Psql psql) {
     this.file = file;
@@ -36,6 +40,7 @@ final class PendingUndo {
   Optional<HoldFile.Content> takeOver() {
     var found = file.read();
     commands = found.map(HoldFile.Content::commands).orElse(List.of());
+    hold = found.map(HoldFile.Content::hold).orElse(NO_HOLD);
     return found;
   }
 
@@ -43,14 +48,20 @@ final class PendingUndo {
     return commands.isEmpty();
   }
 
+  /** Between two actions, commands that belong to no hold are left from an interrupted one. */
+  boolean isLeftOver() {
+    return !isEmpty() && hold == NO_HOLD;
+  }
+
   void record(HoldFile.Content content) throws IOException {
     file.write(content, psql.command());
+    hold = content.hold();
     commands = content.commands();
   }
 
   /** For a change that belongs to no hold. */
   void record(List<String> undo) throws IOException {
-    record(new HoldFile.Content(0, HostClock.now().plus(PoolerRules.PAUSE_MAX), undo));
+    record(new HoldFile.Content(NO_HOLD, HostClock.now().plus(PoolerRules.PAUSE_MAX), undo));
   }
 
   void omit(String command) {

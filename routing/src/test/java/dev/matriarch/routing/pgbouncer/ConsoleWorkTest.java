@@ -16,6 +16,8 @@ import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;
 import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -47,6 +49,7 @@ class ConsoleWorkTest {
           + " THEN NULL ELSE rolpassword END FROM pg_catalog.pg_authid WHERE rolname"
           + " OPERATOR(pg_catalog.=) $1 AND rolcanlogin AND rolname <> 'barred';";
 
+  private static final String STARTUP_PACKET = "\0\0\0\027\0\3\0\0user\0postgres\0\0";
   private static final String LOOKUP = "auth_type = scram-sha-256\nauth_user = postgres\n";
 
   private final List<AutoCloseable> opened = new ArrayList<>();
@@ -265,15 +268,86 @@ class ConsoleWorkTest {
     assertRoutes(work, lost);
 
     limitOpenFiles(1);
-    for (var check = 0; check < 3; check++) {
-      assertThat(work.perform(new PoolerAction.Route(next)))
-          .isEqualTo(new PoolerResult.Routed(lost));
-    }
+    var route = new PoolerAction.Route(next);
+    TestHost.eventually(
+        "the finding",
+        () -> {
+          assertThat(work.perform(route)).isEqualTo(new PoolerResult.Routed(lost));
+          return work.ignoresNewClients();
+        });
 
     limitOpenFiles(1024);
-    assertRoutes(work, next);
+    TestHost.eventually(
+        "the new target", () -> work.perform(route).equals(new PoolerResult.Routed(next)));
     assertThat(inTransaction("postgres").isValid(0)).isTrue();
-    assertThat(work.trouble()).isEmpty();
+  }
+
+  /** A reload that cannot open the address rules leaves none, so that every login is refused. */
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24", "newest"})
+  void aFailedReloadIsRepeatedAlsoIfTheTargetIsRight(String version) throws Exception {
+    var rules = Files.writeString(host.root().resolve("hba"), "host all all 127.0.0.1/32 trust\n");
+    start(version, "auth_type = hba\nauth_hba_file = " + rules);
+    var wanted = new TreeMap<>(Map.of("postgres", ""));
+    var work = work(wanted, new Problems());
+    var primary = Optional.of(new Endpoint("127.0.0.1", server.port));
+    assertRoutes(work, primary);
+
+    limitOpenFiles(1);
+    wanted.put("other", "dbname=postgres");
+    TestHost.eventually("the finding", () -> ignoresNewClients(work, primary));
+
+    limitOpenFiles(1024);
+    TestHost.eventually(
+        "the end of all findings",
+        () -> !ignoresNewClients(work, primary) && work.trouble().isEmpty());
+    assertThat(inTransaction("other").isValid(0)).isTrue();
+  }
+
+  @Test
+  void aReloadWaitsForALoginToTheServer() throws Exception {
+    start("1.24");
+    var wanted = new TreeMap<>(Map.of("postgres", ""));
+    var work = work(wanted, new Problems());
+    var console = console();
+    Console.Condition isLoaded =
+        () -> !console.run("SHOW DATABASES", it -> "other".equals(it.get("name"))).isEmpty();
+    var silent = closedLater(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+    var primary = Optional.of(new Endpoint("127.0.0.1", silent.getLocalPort()));
+    assertRoutes(work, primary);
+    closedLater(SocketChannel.open(UnixDomainSocketAddress.of(socket)))
+        .write(StandardCharsets.US_ASCII.encode(STARTUP_PACKET));
+
+    try (var _ = silent.accept()) {
+      wanted.put("other", "dbname=postgres");
+      assertRoutes(work, primary);
+      assertThat(isLoaded.holds()).isFalse();
+    }
+
+    TestHost.eventually(
+        "the reload",
+        () -> {
+          assertRoutes(work, primary);
+          return isLoaded.holds();
+        });
+  }
+
+  private Console console() throws IOException {
+    var tools = host.postgres.resources().tools().found().orElseThrow();
+    return closedLater(new Console(Console.command(tools, socket)));
+  }
+
+  @Test
+  void theNextCheckUndoesWhatAnInterruptedEvictionHasLeft() throws Exception {
+    start("1.18");
+    onConsole("DISABLE unmanaged");
+    Files.writeString(host.root().resolve("hold"), "0 0\nENABLE unmanaged;\n");
+    var work = closedLater(work(host, socket));
+    var _ = work.initialState();
+
+    assertRoutes(work, Optional.of(new Endpoint("127.0.0.1", server.port)));
+
+    assertThat(inTransaction("unmanaged").isValid(0)).isTrue();
   }
 
   @ParameterizedTest
@@ -281,10 +355,7 @@ class ConsoleWorkTest {
   void aFullOrPausedPgBouncerAcceptsTheProbeAndDoesNotLogIt(String version) throws Exception {
     var log = host.root().resolve("log");
     start(version, "auth_type = trust\nlogfile = " + log);
-    var console =
-        closedLater(
-            new Console(
-                Console.command(host.postgres.resources().tools().found().orElseThrow(), socket)));
+    var console = console();
     var _ = console.run("SET max_client_conn = 1");
     var _ = console.run("PAUSE");
     var before = Files.readString(log);
@@ -316,10 +387,7 @@ class ConsoleWorkTest {
   @ValueSource(strings = {"1.18", "1.24"})
   void aForgottenDisableOrPauseIsFound(String version) throws Exception {
     start(version);
-    var console =
-        closedLater(
-            new Console(
-                Console.command(host.postgres.resources().tools().found().orElseThrow(), socket)));
+    var console = console();
     var holds = new OperatorHolds();
     onConsole("DISABLE unmanaged");
     holds.look(console, Duration.ZERO);
@@ -357,10 +425,9 @@ class ConsoleWorkTest {
   void anEvictionAmongManyClientsNeedsLittleMemory() throws Exception {
     start("1.24");
     var client = inTransaction("postgres");
-    var startupPacket = "\0\0\0\027\0\3\0\0user\0postgres\0\0";
     for (var i = 0; i < 15_000; i++) {
       var idle = closedLater(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
-      idle.write(StandardCharsets.US_ASCII.encode(startupPacket));
+      idle.write(StandardCharsets.US_ASCII.encode(STARTUP_PACKET));
       assertThat(idle.read(ByteBuffer.allocate(1024))).isPositive();
     }
     routeElsewhere();

@@ -519,7 +519,7 @@ class PooledLoginsTest {
               .filter(it -> !it.matches(".*(login attempt|client close).*"))
               .collect(Collectors.joining("\n"));
       // No console command prevents a login to the server between the last check and the reload.
-      if (Pattern.compile("new connection to server.*\n.*RELOAD command").matcher(log).find()) {
+      if (Pattern.compile("RELOAD command.*\n.*connect string changed").matcher(log).find()) {
         failures.removeIf(it -> it.contains("server_login_retry"));
       }
       assertThat(failures).withFailMessage("%s%n%s", failures, log).isEmpty();

@@ -25,6 +25,7 @@ import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.process.UpstreamReload;
 import dev.matriarch.postgres.wal.ArchivedRanges;
 import dev.matriarch.postgres.wal.BacklogStart;
 import dev.matriarch.postgres.wal.UnarchivedWal;
@@ -356,11 +357,18 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   private Outcome follow(DynamicSettings dynamic, Upstream upstream, String name, boolean begins) {
     return withTools(tools -> {
       var role = new UpstreamConnection(this).role(tools, dynamic, Optional.of(upstream), name);
+      var conf = new PgConf(ConfLocation.of(settings()), tools.binaries().version());
+      var before = conf.upstreamSetting();
       var written =
           begins
               ? files().writeToBegin(tools, dynamic, role)
               : files().write(tools, dynamic, role, false);
-      return written instanceof Outcome.Failed ? written : new PgReload(dataDir()).run();
+      if (written instanceof Outcome.Failed) {
+        return written;
+      }
+      return before.isPresent() && !before.equals(conf.upstreamSetting())
+          ? new UpstreamReload(dataDir()).run()
+          : new PgReload(dataDir()).run();
     });
   }
 

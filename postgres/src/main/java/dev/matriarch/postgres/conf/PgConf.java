@@ -287,6 +287,18 @@ public record PgConf(ConfLocation place, PgVersion version) {
     return names.stream().anyMatch(it -> line.contains(inFile(it, false)));
   }
 
+  /**
+   * The line of the generated {@code primary_conninfo}; empty without an upstream, or if unknown.
+   */
+  public Optional<String> upstreamSetting() {
+    try {
+      return Optional.of(upstreamLine(Files.readString(place.file(MAIN), ISO_8859_1)))
+          .filter(it -> !it.isEmpty() && !NO_SOURCE.contains(it));
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
+
   private static String upstreamLine(String text) {
     return text.startsWith(HEADER)
         ? text.lines().filter(it -> it.startsWith("primary_conninfo = ")).findFirst().orElse("")

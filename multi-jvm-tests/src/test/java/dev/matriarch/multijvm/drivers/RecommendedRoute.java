@@ -184,10 +184,21 @@ abstract class RecommendedRoute extends WithApplications {
     var standby = firstAsStandby();
     runAll();
 
-    for (var node : List.of(standby, hosts.leader())) {
-      var role = node.equals(standby) ? "standby" : "leader";
-      assertNoError(through(role + " away for 1.5 s", () -> interrupt(List.of(node), 1500)));
-    }
+    assertNoError(through("standby away for 1.5 s", () -> interrupt(List.of(standby), 1500)));
+
+    var all = through("leader away for 1.5 s", () -> interrupt(List.of(hosts.leader()), 1500));
+    assertNoError(on("pooled", all));
+    assertNoError(on("read", all));
+    assertNoError(keepingConnections(on("direct", all)));
+  }
+
+  /**
+   * An unreachable host accepts no new connection. Django needs one for each request. The pool of
+   * node-postgres closes spare connections after 10 s, and needs them again when queries wait.
+   */
+  private static List<Experience> keepingConnections(List<Experience> all) {
+    var connecting = List.of(Driver.DJANGO, Driver.NODE_POSTGRES);
+    return all.stream().filter(it -> !connecting.contains(it.application().driver())).toList();
   }
 
   @Test
@@ -196,8 +207,7 @@ abstract class RecommendedRoute extends WithApplications {
 
     var all = through("outage of 3 s", () -> interrupt(hosts.nodes(), 3000));
 
-    // Django has no session to keep, and no host can accept its new ones.
-    assertNoError(all.stream().filter(it -> it.application().driver() != Driver.DJANGO).toList());
+    assertNoError(keepingConnections(all));
   }
 
   private void interrupt(List<JvmNode> nodes, int milliseconds) {

@@ -51,23 +51,22 @@ final class DataCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "restore --to latest, n, false, false",
-    "restore --to latest, y, false, false",
-    "restore --to latest --replace-data, n, false, false",
-    "restore --to latest --replace-data, y, true, false",
-    "restore main --to latest --replace-data --force, y, false, false",
-    "restore --replace-data, y, true, false",
-    "restore --confirm --force, n, true, false",
-    "restore --force, y, false, false",
-    "restore --to latest --force, y, false, true"
+    "restore --to latest, n, false",
+    "restore --to latest, y, false",
+    "restore --to latest --replace-data, n, false",
+    "restore --to latest --replace-data, y, true",
+    "restore main --to latest --replace-data --force, y, false",
+    "restore --replace-data, y, true",
+    "restore --confirm --force, n, true",
+    "restore --force, y, false",
+    "restore --to latest --force, y, false"
   })
-  void restoredDataReplacesTheClustersOnlyOnRequest(
-      String words, String answer, boolean replaces, boolean warns) throws IOException {
+  void restoredDataReplacesTheClustersOnlyOnRequest(String words, String answer, boolean replaces)
+      throws IOException {
     try (var agent = agent(Map.of("/restore", READY))) {
       System.setIn(new ByteArrayInputStream((answer + "\n").getBytes(StandardCharsets.UTF_8)));
-      var invoked = run(agent, words);
+      run(agent, words);
       assertThat(steps(agent, "confirm")).hasSize(replaces ? 1 : 0);
-      assertThat(invoked.err().contains("deprecated")).isEqualTo(warns);
     }
   }
 
@@ -104,7 +103,7 @@ final class DataCommandsTest {
     "'', false",
     "--replace-data, false",
     "--replace-data --force, true",
-    "--force, true"
+    "--force, false"
   })
   void aNewRestoreIsConfirmedInAdvanceOnlyWithoutAPrompt(String options, boolean isConfirmed)
       throws IOException {

@@ -38,7 +38,7 @@ class RestoreTest extends WithPgBackRest {
 
     assertThatThrownBy(() -> leader.operate("restore", "--to", tooEarly))
         .hasMessageContainingAll("nothing was changed", "The oldest backup ended at");
-    var ready = leader.operate("restore", "--to", time, "--on", owner.name());
+    var ready = leader.operate("restore", "--to", time, "--on", owner.name(), "--force");
     assertThat(look(ready)).isEqualTo("1,2");
     assertThat(leader.tryQuery(ROWS)).isEmpty();
     var started = leader.query("SELECT pg_postmaster_start_time()");

@@ -26,8 +26,7 @@ import picocli.CommandLine.ParameterException;
       "Restore the cluster, a database or a table to a point in time.",
       "One member recovers a backup beside the running cluster. You can query the result, or get"
           + " tables or a database from it with --dump. The cluster's data is replaced only with"
-          + " --replace-data, or with --to and --force together, which is deprecated. Without"
-          + " options, the command follows the current restore."
+          + " --replace-data. Without options, the command follows the current restore."
     })
 public final class RestoreCommand extends ChangeCommand {
   @Option(
@@ -132,14 +131,7 @@ public final class RestoreCommand extends ChangeCommand {
     if (mistake.isPresent()) {
       throw new ParameterException(spec.commandLine(), mistake.get());
     }
-    var isImplied = target.isPresent() && consent.isForced() && !replaces && !dump.isGiven();
-    if (isImplied) {
-      err()
-          .println(
-              "warning: --to with --force replaces the cluster's data. This form is deprecated: add"
-                  + " --replace-data, or omit --force to keep the data.");
-    }
-    replaces |= confirms || isImplied;
+    replaces |= confirms;
     try (var agents = agents()) {
       var client = new RestoreClient(new StepClient(agents, "/restore"), result);
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());

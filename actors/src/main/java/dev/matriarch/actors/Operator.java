@@ -35,6 +35,7 @@ import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.operator.request.SourceRequest;
+import dev.matriarch.protocol.operator.request.SwitchoverCheckRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
@@ -260,6 +261,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(RestoreRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(DumpRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(UpgradeRequest request, var replyTo) -> data.take(request, replyTo::tell);
+      case Ask(SwitchoverCheckRequest _, var replyTo) -> data.checkSwitchover(replyTo::tell);
       case Ask(SourceRequest _, var replyTo) -> server.checkSource(view(), replyTo);
       case Ask(RemovalRequest(var member), var replyTo) ->
           records.remove(member, patience(), replyTo::tell);

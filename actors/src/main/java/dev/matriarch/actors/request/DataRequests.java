@@ -9,6 +9,7 @@ import dev.matriarch.backup.restore.Restores;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.sql.UnreplicatedWork;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
@@ -17,6 +18,7 @@ import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.response.ArchiveEnd;
+import dev.matriarch.protocol.response.SwitchoverCheck;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.replacement.DataAcceptance;
 import dev.matriarch.replacement.OwnAgent;
@@ -26,6 +28,7 @@ import dev.matriarch.replacement.StepFailure;
 import dev.matriarch.replacement.UpgradeLinks;
 import dev.matriarch.upgrade.Upgrades;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -121,8 +124,15 @@ public final class DataRequests {
         it -> ResponseJson.write(new DropSearch(it, agent.view()).part(request)));
   }
 
+  public void checkSwitchover(Consumer<OperatorAnswer> reply) {
+    read(
+        "check-switchover",
+        reply,
+        it -> ResponseJson.write(UnreplicatedWork.of(it.local(), SwitchoverCheck.SEARCH_TIME)));
+  }
+
   private interface Reading {
-    String json(PostgresHost host) throws IOException;
+    String json(PostgresHost host) throws IOException, SQLException;
   }
 
   private void read(String task, Consumer<OperatorAnswer> reply, Reading reading) {

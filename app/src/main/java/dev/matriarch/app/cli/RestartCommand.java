@@ -6,6 +6,7 @@ import dev.matriarch.app.cli.restart.MemberRestart;
 import dev.matriarch.app.cli.restart.RoleOption;
 import dev.matriarch.app.cli.restart.RollingRestart;
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.cli.switchover.SwitchoverLosses;
 import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.ChangeCommand;
 import dev.matriarch.app.client.CliFailure;
@@ -14,6 +15,7 @@ import dev.matriarch.app.client.Prompt;
 import dev.matriarch.app.client.ScheduleOption;
 import dev.matriarch.app.table.MemberListing;
 import dev.matriarch.protocol.operator.RefusalCode;
+import dev.matriarch.protocol.operator.RollingRestartRules;
 import dev.matriarch.protocol.postgres.ServerVersion;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -90,6 +92,11 @@ public final class RestartCommand extends ChangeCommand {
       var chosen = chosen(agents, cluster, later.isEmpty());
       if (chosen.isEmpty()) {
         return 0;
+      }
+      if (rolling) {
+        RollingRestartRules.steps(chosen).stream()
+            .filter(RollingRestartRules.Step.SwitchOver.class::isInstance)
+            .forEach(it -> SwitchoverLosses.print(agents, it.member(), out()));
       }
       consent.requireFor("restart", chosen, out());
       var order = new MemberRestart(agents, conditions(), waiting);

@@ -25,6 +25,9 @@ final class RecordedAgent implements AutoCloseable {
   private static final Pattern STATUS =
       Pattern.compile("(\\d{3}) (?:\\[(\\w+)] )?(.*)", Pattern.DOTALL);
 
+  /** A POST that changes nothing, and finds nothing unless a response is recorded. */
+  private static final String CHECK = "/check-switchover";
+
   private final HttpServer server;
   private final Map<String, String> recorded;
   private final Map<String, Map<String, String>> changes = new ConcurrentHashMap<>();
@@ -34,6 +37,7 @@ final class RecordedAgent implements AutoCloseable {
   private RecordedAgent(HttpServer server, Map<String, String> recorded) {
     this.server = server;
     this.recorded = new ConcurrentHashMap<>(recorded);
+    this.recorded.putIfAbsent(CHECK, "{\"warnings\": []}");
   }
 
   static RecordedAgent start(Map<String, String> recorded) throws IOException {
@@ -54,7 +58,7 @@ final class RecordedAgent implements AutoCloseable {
     var path = exchange.getRequestURI().getPath();
     var method = exchange.getRequestMethod();
     var body = recorded.getOrDefault(method + " " + path, recorded.getOrDefault(path, "503 null"));
-    if (!method.equals("GET")) {
+    if (!method.equals("GET") && !path.equals(CHECK)) {
       posted.add("%s %s".formatted(exchange.getRequestURI(), said));
       recorded.putAll(changes.getOrDefault(path, Map.of()));
       Optional.ofNullable(exchange.getRequestHeaders().getFirst("Authorization"))

@@ -18,6 +18,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code switchover} and {@code failover} against a real HTTP server. */
 final class SwitchoverDialogTest {
@@ -62,6 +64,32 @@ final class SwitchoverDialogTest {
     Golden.check("switchover.txt", withoutTime(invoked.out()));
     assertThat(agent.posted())
         .containsExactly("/switchover {\"leader\":\"db1\",\"candidate\":\"db2\"}");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {"warnings": ["It empties carts."]} | Warning: It empties carts.
+          503 too many clients | Warning: could not check db1 for unlogged tables
+          """)
+  void lossesAreNamedBeforeTheQuestionAndAlsoWithForce(String check, String warning) {
+    agent.after("/switchover", Map.of("/check-switchover", check));
+    assertThat(run("switchover", "--force").out()).doesNotContain(warning);
+
+    answers("n");
+    assertThat(run("switchover", "--leader", "db1", "--candidate", "db2").out())
+        .containsSubsequence(warning, "Are you sure");
+    assertThat(agent.posted()).hasSize(1);
+    assertThat(run("switchover", "--force").out()).containsSubsequence(warning, "Successfully");
+  }
+
+  @Test
+  void aLeaderWithPatroniOrAnOlderAgentIsNotChecked() {
+    agent.after("/switchover", Map.of("/check-switchover", "501 Unsupported method"));
+    run("switchover", "--force");
+    assertThat(run("switchover", "--force").out()).contains("Success").doesNotContain("Warning");
   }
 
   @Test

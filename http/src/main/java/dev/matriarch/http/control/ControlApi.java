@@ -21,6 +21,7 @@ import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.operator.request.SourceRequest;
+import dev.matriarch.protocol.operator.request.SwitchoverCheckRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
@@ -98,6 +99,9 @@ public final class ControlApi {
         change("POST /leave-store", optionalBody(this::leaveEtcd)),
         // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
         inquiry("POST /doctor", (_, _) -> sources.doctor().get()),
+        inquiry(
+            "POST /check-switchover",
+            (_, _) -> ask(new SwitchoverCheckRequest(), ControlApi::json)),
         inquiry("POST /check-source", (_, _) -> ask(new SourceRequest(), ControlApi::plain)),
         inquiry(
             "POST /check-archive", (_, _) -> ask(BackupInspection.ARCHIVE_END, ControlApi::json)),

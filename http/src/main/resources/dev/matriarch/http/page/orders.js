@@ -35,7 +35,8 @@ const ORDERS = {
     const names = candidates(picture);
     return {
       title: member ? `Switch over to ${member}?` : 'Switch over to another member?',
-      text: `${leader} becomes a replica. Writes are interrupted briefly, and no committed data is lost.`,
+      text: `${leader} becomes a replica. Writes are interrupted briefly.`,
+      warnings: (base) => losses(picture.cluster.members.find((it) => it.name === leader)?.api_url ?? base),
       fields: member ? [] : [choice('candidate', 'New leader', names)],
       go: 'Switch over',
       call: (form) => ['POST', 'switchover', { leader, candidate: member ?? form.get('candidate') }],
@@ -118,6 +119,15 @@ async function send(base, [method, path, body, query = {}], reason) {
   return { status: response.status, text: await response.text() };
 }
 
+/** What a switchover would discard. Without a login nothing is known yet, and the order asks for one. */
+async function losses(leader) {
+  const answer = await send(leader, ['POST', 'check-switchover', {}]).catch(() => undefined);
+  if (answer?.status === 200) {
+    return JSON.parse(answer.text).warnings;
+  }
+  return answer?.status === 401 ? [] : ['Could not check the leader for unlogged tables and index builds, which a switchover discards.'];
+}
+
 const encoded = (name, password) =>
   btoa(String.fromCharCode(...new TextEncoder().encode(`${name}:${password}`)));
 
@@ -152,6 +162,7 @@ function ask(order, base, picture) {
       el('button', { type: 'button', value: 'no', 'data-close': true }, 'Cancel'),
       go));
   let reviewed;
+  let warned = false;
 
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
@@ -170,6 +181,14 @@ function ask(order, base, picture) {
       }
       go.disabled = true;
       show(go, 'Working …');
+      const warnings = order.warnings && !warned ? await order.warnings(base) : [];
+      if (warnings.length > 0) {
+        warned = true;
+        show(trouble, warnings.join(' '));
+        go.disabled = false;
+        show(go, `${order.go} anyway`);
+        return;
+      }
       const answer = await send(order.agent ?? base, order.call(data), data.get('reason'));
       if (answer.status < 300 && order.next) {
         ask(order.next(answer.text), base, picture);

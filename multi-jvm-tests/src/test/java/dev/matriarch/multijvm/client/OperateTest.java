@@ -101,7 +101,9 @@ class OperateTest {
     assertThat(leader.rest().post("/restart", "{\"restart_pending\": true}", PATIENCE).status())
         .as("nothing waits for one any more")
         .isEqualTo(503);
+    leader.execute("CREATE UNLOGGED TABLE carts AS SELECT 1");
     var said = leader.operate("restart", "--rolling", "--force");
+    assertThat(said).contains("empties these unlogged tables: postgres.public.carts.");
     leader = cluster.awaitHealthy();
     for (var node : cluster.nodes()) {
       assertThat(node.query("SHOW max_connections")).as(said).containsExactly("60");

@@ -85,6 +85,7 @@ class PageTest {
 
   /** Requests a switchover from a page that was loaded from another member. */
   private void switchBack(Browser browser, JvmNode to, JvmNode from) {
+    from.execute("CREATE UNLOGGED TABLE \"<b>carts\" AS SELECT 1");
     browser.click("#member-%s button[data-order=switchover]".formatted(to.name()));
     browser.awaitText("#dialog-title", "Switch over to %s?".formatted(to.name()));
     browser.value("document.querySelector('dialog input[name=reason]').focus()");
@@ -95,6 +96,9 @@ class PageTest {
     browser.type("admin");
     browser.value("document.querySelector('dialog input[name=password]').focus()");
     browser.type("wörd");
+    browser.click("dialog .go");
+    browser.awaitText("dialog .trouble", "unlogged tables: postgres.public.\"<b>carts\"");
+    assertThat(from.rest().isPrimary()).as("the loss needs a confirmation of its own").isTrue();
     browser.click("dialog .go");
     browser.awaitText(".leads h3", to.name());
     browser.awaitText("#said", "Successfully switched over");

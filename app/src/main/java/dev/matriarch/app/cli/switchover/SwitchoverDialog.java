@@ -83,6 +83,9 @@ record SwitchoverDialog(
           .flatMap(it -> archivedCommits(cluster, it, skipsFetch))
           .ifPresent(out::println);
     }
+    if (action == Action.SWITCHOVER) {
+      leading.ifPresent(it -> SwitchoverLosses.print(agents, it, out));
+    }
     confirm(cluster, present, chosen, later);
     var executor =
         leading

@@ -7,6 +7,7 @@ package dev.matriarch.protocol.operator.request;
 public sealed interface OperatorRequest
     permits SwitchoverRequest,
         SwitchoverSchedule,
+        SwitchoverCheckRequest,
         SettingsRequest,
         BackupRequest,
         BackupInspection,

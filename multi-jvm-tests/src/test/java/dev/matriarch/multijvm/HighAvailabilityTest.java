@@ -28,7 +28,7 @@ class HighAvailabilityTest {
   void aClusterFromInitSurvivesASwitchoverAnAgentRestartAPowerLossAndAPartition() {
     try (var cluster = TestCluster.initialized("availability", Network.Family.IPV4)) {
       cluster.startAll();
-      cluster.awaitHealthy();
+      assertPrivate(cluster.awaitHealthy());
       try (var router = Router.start(cluster, Initialized.haproxy(cluster))) {
         var steps = new Steps(cluster, router);
         steps.underWrites("switchover", (leader, _) -> steps.switchOver(leader));
@@ -57,6 +57,14 @@ class HighAvailabilityTest {
         steps.underWrites("power loss with etcd", steps::cutPower);
       }
     }
+  }
+
+  private static void assertPrivate(JvmNode leader) {
+    assertThat(leader.rest().get("/config").status()).isIn(401, 403);
+    assertThat(
+            leader.query(
+                "SELECT DISTINCT type FROM pg_hba_file_rules WHERE address <> '127.0.0.1'"))
+        .containsExactly("hostssl");
   }
 
   private record Steps(TestCluster cluster, Router router) {

@@ -67,6 +67,7 @@ class InitAdoptTest {
             "init",
             "trial",
             "10.0.0.1",
+            "--no-secure",
             "--etcd=" + etcd.hosts(),
             "--dir=" + first.folder() + "/again");
     assertThatThrownBy(first.launch(again)::require)
@@ -207,7 +208,12 @@ class InitAdoptTest {
     var init =
         new ArrayList<>(
             List.of(
-                "init", "trial", "--adopt", "--dir=" + directory, "--dsn=host=" + first.folder()));
+                "init",
+                "trial",
+                "--adopt",
+                "--no-secure",
+                "--dir=" + directory,
+                "--dsn=host=" + first.folder()));
     init.addAll(List.of(options));
     cluster.nodes().forEach(it -> init.add(it.place().host()));
     first.launch(init).require();

@@ -46,7 +46,8 @@ class ShippedExampleTest {
         var read = "SELECT FROM kept";
         cluster.await("a read on the standby", TIMEOUT, () -> succeeds(router.replicas(), read));
         assertThat(successor.operate("dsn"))
-            .isEqualToIgnoringNewLines("host=%s port=5432".formatted(successor.place().host()));
+            .startsWith(
+                "host=%s port=5432 sslmode=verify-full".formatted(successor.place().host()));
       }
     }
   }
@@ -55,9 +56,9 @@ class ShippedExampleTest {
     var standby = cluster.others(leader).getFirst();
     assertThat(leader.rest().get("/primary").status()).isEqualTo(200);
     assertThat(standby.rest().patch("/config", "{\"ttl\": 20}", TIMEOUT).status()).isEqualTo(401);
+    assertThat(leader.rest().get("/config").status()).isNotEqualTo(200);
     standby.operate("edit-config", "--force", "-p", "work_mem=5MB");
-    cluster.await(
-        "the change", TIMEOUT, () -> leader.rest().get("/config").body().contains("work_mem"));
+    cluster.await("the change", TIMEOUT, () -> leader.operate("show-config").contains("work_mem"));
 
     assertThat(leader.query("SELECT rolsuper FROM pg_roles WHERE rolname = 'rewinder'"))
         .containsExactly("f");

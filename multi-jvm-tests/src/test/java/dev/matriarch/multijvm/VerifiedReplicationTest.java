@@ -19,7 +19,8 @@ class VerifiedReplicationTest {
 
   @Test
   void verificationIsTurnedOnUnderLoadOnceEveryMemberPassesAndSurvivesAFailover() {
-    try (var cluster = TestCluster.initialized("verified-replication", Network.Family.IPV4)) {
+    try (var cluster =
+        TestCluster.initialized("verified-replication", Network.Family.IPV4, "--no-secure")) {
       var tls =
           "ssl: 'on'\nssl_cert_file: %1$s/etc/member.crt\nssl_key_file: %1$s/etc/member.key"
               .indent(4);

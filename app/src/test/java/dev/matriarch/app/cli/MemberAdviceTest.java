@@ -54,7 +54,8 @@ final class MemberAdviceTest {
   }
 
   private void init(String name) {
-    var words = "init %s 192.0.2.1 192.0.2.2 192.0.2.3 --pgbouncer --dir".formatted(name);
+    var words =
+        "init %s 192.0.2.1 192.0.2.2 192.0.2.3 --no-secure --pgbouncer --dir".formatted(name);
     assertThat(invoke(words, folder.resolve(name).toString()).status()).isZero();
   }
 

@@ -243,8 +243,8 @@ class SetupCommandsTest {
     assertThat(local.rewind()).isEmpty();
     assertThat(dynamic(written("node1")).pgHba())
         .contains(
-            "host replication,postgres \"a b\" 192.0.2.5/32 scram-sha-256",
-            "host postgres dba 192.0.2.5/32 scram-sha-256");
+            "hostssl replication,postgres \"a b\" 192.0.2.5/32 scram-sha-256",
+            "hostssl postgres dba 192.0.2.5/32 scram-sha-256");
   }
 
   private String init() {
@@ -280,9 +280,9 @@ class SetupCommandsTest {
       assertThat(postgres.connectAddress()).hasToString(host + ":5432");
       assertThat(postgres.pgHba()).isEmpty();
       assertThat(dynamic(settings).pgHba())
-          .contains("host all all samenet scram-sha-256")
-          .contains("host replication,postgres replicator 203.0.113.3/32 scram-sha-256")
-          .contains("host postgres rewinder 203.0.113.1/32 scram-sha-256");
+          .contains("hostssl all all samenet scram-sha-256")
+          .contains("hostssl replication,postgres replicator 203.0.113.3/32 scram-sha-256")
+          .contains("hostssl postgres rewinder 203.0.113.1/32 scram-sha-256");
       assertThat(text("c/superuser.pgpass"))
           .isEqualTo("*:*:*:postgres:" + postgres.superuser().password().orElseThrow() + "\n");
       passwords.add(settings.restApi().authentication().orElseThrow().password());
@@ -303,10 +303,10 @@ class SetupCommandsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--strict, direct, haproxy.cfg",
-    "--tls, direct, ca.crt haproxy.cfg",
-    "--secure --pgbouncer, pooled, ca.crt haproxy.cfg",
-    "--pgbouncer --etcd 127.0.0.1:1, pooled, haproxy.cfg",
+    "--strict, direct, ca.crt haproxy.cfg",
+    "--no-secure --tls, direct, ca.crt haproxy.cfg",
+    "--secure --pgbouncer, direct, ca.crt haproxy.cfg",
+    "--no-secure --etcd 127.0.0.1:1, direct, haproxy.cfg",
     "--secure --pgbouncer --standby-of 192.0.2.9 --source-config ./east/node1/matriarch.yml, read,"
         + " ca.crt haproxy.cfg"
   })
@@ -421,8 +421,8 @@ class SetupCommandsTest {
   void optionsThatCannotWorkWithEtcdAreRefused() throws IOException {
     Files.writeString(folder.resolve("empty"), "");
     var init = "init main --dir ./c 192.0.2.1 192.0.2.2 ";
-    var plain = init + "--etcd 127.0.0.1:1 ";
-    var encrypted = init + "--etcd https://127.0.0.1:1 ";
+    var plain = init + "--etcd 127.0.0.1:1 --no-secure ";
+    var encrypted = init + "--etcd https://127.0.0.1:1 --no-secure ";
 
     changesNothing(init + "--etcd-username agent", "require --etcd URL");
     changesNothing(init + "--etcd ftp://127.0.0.1", "--etcd has an invalid address: Specify each");
@@ -434,7 +434,7 @@ class SetupCommandsTest {
         plain + "--etcd-username agent --etcd-password-file ./missing",
         "missing: No such file or directory");
     changesNothing(plain + "--etcd-cacert ./empty", "begin with https://");
-    changesNothing(encrypted + "--secure", "--secure requires");
+    changesNothing(init + "--etcd https://127.0.0.1:1", "controls the cluster");
     changesNothing(encrypted + "--etcd-key ./empty", "requires --etcd-cert");
     changesNothing(encrypted + "--etcd-cacert ./missing", "does not exist");
     changesNothing(encrypted + "--etcd-cacert ./empty", "--etcd-cacert is");
@@ -460,12 +460,12 @@ class SetupCommandsTest {
   }
 
   @Test
-  void aComposeProjectHasThePooledRouteUnlessItIsDeclined() throws IOException {
-    assertThat(succeeds("init --compose --secure main --dir ./c pg1 client --witness w"))
+  void aComposeProjectHasPgBouncerOnlyOnRequest() throws IOException {
+    assertThat(succeeds("init --compose --pgbouncer main --dir ./c pg1 client --witness w"))
         .contains(
-            "dsn --for libpq --route pooled --sslrootcert \"$PWD/client.d/ca.crt\"",
+            "dsn --for libpq --route direct --sslrootcert \"$PWD/client.d/ca.crt\"",
             "./client.d:/etc/haproxy:ro,z",
-            "--route pooled --host haproxy\n");
+            "--route direct --host haproxy\n");
     assertThat(text("c/compose.yaml"))
         .contains("127.0.0.1:5002:5002", "./client.d:/usr/local/etc/haproxy:");
     assertThat(
@@ -480,7 +480,7 @@ class SetupCommandsTest {
     assertThat(mode(Path.of("c/pg1/pgbouncer.ini"))).isEqualTo("rw-r-----");
     assertThat(folder.resolve("c/w/pgbouncer.ini")).doesNotExist();
 
-    assertThat(succeeds("init --compose --no-pgbouncer main --dir ./d pg1 pg2 pg3"))
+    assertThat(succeeds("init --compose --no-secure main --dir ./d pg1 pg2 pg3"))
         .contains("--route direct\n");
     assertThat(text("d/compose.yaml")).contains("127.0.0.1:5003:5003").doesNotContain("5002");
     assertThat(dynamic(written("pg1")).routing().poolerSockets()).hasSize(1);
@@ -490,7 +490,7 @@ class SetupCommandsTest {
 
   @Test
   void eachHostGetsAComposeFileOfItsOwn() {
-    succeeds("init --compose --secure main --dir ./c 192.0.2.1 192.0.2.2 db3.example.com");
+    succeeds("init --compose main --dir ./c 192.0.2.1 192.0.2.2 db3.example.com");
 
     assertThat(dynamic(written("db3")).security().verifyServers()).isTrue();
     assertThat(folder.resolve("c/compose.yaml")).doesNotExist();
@@ -522,8 +522,9 @@ class SetupCommandsTest {
     assertThat(written("db1").scope()).isEqualTo("no");
     assertThat(postgres.listenAddresses()).isEqualTo("*");
     assertThat(dynamic(written("w")).pgHba())
-        .contains("host all all 10.1.0.0/16 scram-sha-256", "host all all fd00::/64 scram-sha-256")
-        .containsOnlyOnce("host replication,postgres replicator all scram-sha-256")
+        .contains(
+            "hostssl all all 10.1.0.0/16 scram-sha-256", "hostssl all all fd00::/64 scram-sha-256")
+        .containsOnlyOnce("hostssl replication,postgres replicator all scram-sha-256")
         .noneMatch(it -> it.contains("samenet"));
     assertThat(written("w").postgresql()).isEmpty();
     assertThat(text("c/w/haproxy.cfg"))
@@ -553,8 +554,8 @@ class SetupCommandsTest {
   void eachMemberWithPostgresCanGetAPgBouncer() throws IOException {
     var printed =
         succeeds(
-            "init main --dir ./c --pgbouncer --clients 10.1.0.0/16 192.0.2.1 db2.example.com"
-                + " --witness w=192.0.2.3");
+            "init main --dir ./c --no-secure --tls --pgbouncer --clients 10.1.0.0/16 192.0.2.1"
+                + " db2.example.com --witness w=192.0.2.3");
 
     var settings = written("db2");
     var postgres = settings.postgresql().orElseThrow();
@@ -568,9 +569,9 @@ class SetupCommandsTest {
     assertThat(mode(Path.of("c/db2/userlist.txt"))).isEqualTo("rw-------");
     assertThat(dynamic(settings).pgHba())
         .contains(
-            "host all all 10.1.0.0/16 scram-sha-256",
-            "host all all 192.0.2.1/32 scram-sha-256",
-            "host all all samenet scram-sha-256")
+            "hostssl all all 10.1.0.0/16 scram-sha-256",
+            "hostssl all all 192.0.2.1/32 scram-sha-256",
+            "hostssl all all samenet scram-sha-256")
         .noneMatch(it -> it.contains("192.0.2.3"));
     assertThat(written("w").pgBouncer().sockets()).isEmpty();
     assertThat(folder.resolve("c/w/userlist.txt")).doesNotExist();
@@ -637,8 +638,7 @@ class SetupCommandsTest {
   void theBackupKeyIsOnlyInItsFilesAndIsNeverReplaced() throws IOException {
     var printed =
         succeeds(
-            "init main --dir ./c --secure --backup /b 203.0.113.1 203.0.113.2 --witness"
-                + " w=203.0.113.3");
+            "init main --dir ./c --backup /b 203.0.113.1 203.0.113.2 --witness" + " w=203.0.113.3");
     var key = text("c/backup-key.conf");
     succeeds("install --force --to ./etc ./c/node1");
 
@@ -664,6 +664,25 @@ class SetupCommandsTest {
         "install --force --to ./etc ./c/node1 --backup-key-file ./other", "has another key");
     changesNothing("backup --create-key ./c/ca.key", "is not a backup key");
     changesNothing("init main --dir ./d --backup-key-file ./other 192.0.2.1", "requires --backup");
+  }
+
+  @Test
+  void onAMemberTheOperatorMustBringTheBackupKey() throws IOException, InterruptedException {
+    var own = ThisHost.detect().address();
+    assumeFalse(own.startsWith("127."), "init refuses loopback addresses");
+    var init = "init main --backup /b 203.0.113.1 %s 203.0.113.3 --dir ./".formatted(own);
+    changesNothing(init + "c", "would be lost with the cluster");
+    var advised = typing("", (init + "c").split(" ")).text().lines().toList().get(1);
+    var shell = new ProcessBuilder("sh", "-c", advised).directory(folder.toFile());
+    assertThat(shell.start().waitFor()).isZero();
+    assertThat(shell.start().waitFor()).as("replacing the key").isNotZero();
+
+    succeeds(init + "c --backup-key-file ./backup-key.conf");
+    succeeds(init + "plain --no-secure");
+
+    assertThat(text("c/node2/backup-key.conf")).contains(text("backup-key.conf"));
+    assertThat(dynamic(written("node2")).backup().orElseThrow().isEncrypted()).isTrue();
+    assertThat(folder.resolve("plain/backup-key.conf")).doesNotExist();
   }
 
   @Test
@@ -701,8 +720,8 @@ class SetupCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"--tls, false", "--secure, true"})
-  void onlySecureTurnsOnTheSecuritySettings(String option, boolean isOn) {
+  @CsvSource({"'', true", "--secure, true", "--tls, true", "--no-secure --tls, false"})
+  void theSecuritySettingsAreOnUnlessTheyAreDeclined(String option, boolean isOn) {
     var printed =
         succeeds(
             "init main --dir ./c --pgbouncer 192.0.2.1 192.0.2.2 --witness w=192.0.2.3 " + option);
@@ -753,6 +772,8 @@ class SetupCommandsTest {
           main 192.0.2.1 --virtual-ip 192.0.2.1 | belongs to a member
           main 192.0.2.1 --virtual-ip 192.0.2.9/24 | --virtual-ip is not
           main 192.0.2.1 --witness 192.0.2.2 --strict | there is no standby
+          main 192.0.2.1 --secure --no-secure | cannot be used together
+          main 192.0.2.1 --adopt | --adopt requires a choice
           main 192.0.2.1 --backup relative | --backup is not
           main 192.0.2.1 --from-backup | requires the repository
           main 192.0.2.1 --to latest | require --from-backup

@@ -35,7 +35,7 @@ public final class Initialized {
               .replace("/var/lib/matriarch", node.stateDir().toString())
               .replace("/var/lib/postgresql/matriarch", NodeFile.paths(node.folder()))
               .replace("host_percent: 100", "host_percent: 5")
-              // With --tls, the file already has parameters.
+              // With TLS for clients, the file already has parameters.
               .replaceFirst(
                   "(?s)(\n  parameters:\n)(.*?\n)  parameters:\n((?:    [^\n]*\n)+)", "$1$3$2")
               .replaceFirst("(username: postgres\\s+password:) .*", "$1 " + NodeFile.PASSWORD));

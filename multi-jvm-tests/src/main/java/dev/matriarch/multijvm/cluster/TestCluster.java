@@ -151,10 +151,10 @@ public final class TestCluster implements AutoCloseable {
    * Creates three nodes on a {@link Network} with {@code init} and {@code install}, without
    * starting them.
    */
-  public static TestCluster initialized(String name, Network.Family family) {
+  public static TestCluster initialized(String name, Network.Family family, String... options) {
     var cluster = asShipped(name, family);
     try {
-      Initialized.setUp(cluster);
+      Initialized.setUp(cluster, options);
       return cluster;
     } catch (RuntimeException e) {
       cluster.close();

@@ -21,7 +21,7 @@ class EtcdFailoverTimeTest {
   void writesResumeWithinEightSecondsOfAPowerLoss() {
     try (var cluster = TestCluster.asShipped("etcd-failover-time", Network.Family.IPV4)) {
       var etcd = EtcdServers.start(List.of(ETCD_HOST), cluster.network()::join, cluster.folder());
-      Initialized.setUp(cluster, "--etcd", etcd.hosts());
+      Initialized.setUp(cluster, "--no-secure", "--etcd", etcd.hosts());
       cluster.expectEtcd();
       cluster.startAll();
       for (var round = 0; round < FAILOVERS; round++) {

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The manual's example of {@code init --secure --etcd}: TLS, and a user with one key prefix. */
+/** The manual's example of {@code init --etcd}: TLS, and a user with one key prefix. */
 @Tag("etcd")
 class SecureEtcdTest {
   private static final int ETCD_HOST = 20;
@@ -34,7 +34,6 @@ class SecureEtcdTest {
               cluster.nodes(),
               "trial",
               Initialized.directory(cluster),
-              "--secure",
               "--etcd=" + etcd.url(),
               "--etcd-cacert=" + etcd.certificate(),
               "--etcd-username=agent",

@@ -18,7 +18,8 @@ class MixedVersionsTest {
   @Test
   void theCommandsThatNeedAllAgentsAreRefused() throws IOException {
     var program = OlderProceduresTest.older();
-    try (var cluster = TestCluster.initialized("mixed-versions", Network.Family.IPV4)) {
+    try (var cluster =
+        TestCluster.initialized("mixed-versions", Network.Family.IPV4, "--no-secure")) {
       cluster.startAll();
       var current = cluster.awaitHealthy();
       var older = cluster.others(current).getFirst();

@@ -45,6 +45,12 @@ public final class AdoptOptions {
         throw new CliFailure("--adopt cannot be combined with %s.".formatted(other));
       }
     }
+    if (!typed.hasMatchedOption("--secure") && !typed.hasMatchedOption("--no-secure")) {
+      throw new CliFailure(
+          "--adopt requires a choice, because the server already has clients. With --secure, those"
+              + " on other hosts must use TLS, and get a new server certificate. With --no-secure,"
+              + " they connect as before, and backups are not encrypted.");
+    }
     var here =
         members.stream().filter(it -> !it.isWitness() && HostAddresses.include(it.host())).toList();
     AdoptableServer.require(

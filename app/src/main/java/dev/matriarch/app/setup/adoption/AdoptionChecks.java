@@ -48,7 +48,7 @@ record AdoptionChecks(
     // Where the server offers no TLS, most clients will use it once it does.
     AdoptableServer.require(
         !options.withTls() || plain.isEmpty() || login.setting("ssl").equals("off"),
-        "--tls and --secure would lock out clients that decline TLS: %s. Change their sslmode, or omit the option."
+        "--tls and --secure would lock out clients that decline TLS: %s. Change their sslmode, or use only --no-secure."
             .formatted(String.join(", ", plain)));
   }
 

@@ -4,6 +4,7 @@ import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.setup.folder.BackupKeyFile;
 import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.folder.S3Keys;
+import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.app.setup.host.HostLayout;
 import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.config.dynamic.MemberReview;
@@ -77,15 +78,19 @@ public final class ClusterOptions {
 
   @Option(
       names = "--tls",
-      description = "Require TLS from clients on other hosts, with the members' certificates.")
+      description = "With --no-secure: still require TLS from clients on other hosts.")
   private boolean withTls;
 
   @Option(
       names = "--secure",
       description =
-          "Recommended. Implies --tls. Also require TLS for REST logins, verify the servers'"
-              + " certificates, apply pg_hba to PgBouncer, and encrypt backups.")
+          "Require TLS from clients and for REST logins, verify the servers' certificates, apply"
+              + " pg_hba to PgBouncer, and encrypt backups. This is the default, except with"
+              + " --adopt and --from-backup.")
   private boolean secure;
+
+  @Option(names = "--no-secure", description = "Leave out what --secure does.")
+  private boolean declinesSecure;
 
   @Option(
       names = "--backup",
@@ -116,6 +121,18 @@ public final class ClusterOptions {
 
   private boolean isCopy;
 
+  /**
+   * Applies the default of {@code --secure}.
+   *
+   * @param hasClients the data is in use already, so that requiring TLS could lock clients out
+   */
+  public void settleSecurity(boolean hasClients) {
+    if (secure && declinesSecure) {
+      throw new CliFailure("--secure and --no-secure cannot be used together.");
+    }
+    secure |= !hasClients && !declinesSecure;
+  }
+
   /** The repository is then encrypted exactly if a key is given. */
   public void useExistingStanza(String name) {
     existingStanza = Optional.of(name);
@@ -126,14 +143,15 @@ public final class ClusterOptions {
     withTls |= usedTls;
     withPgBouncer |= !carried.routing().poolerSockets().isEmpty();
     secure |= carried.security().equals(new Security(true, true, true));
+    if (secure && declinesSecure) {
+      throw new CliFailure(
+          "--no-secure cannot be used, because a recovered cluster keeps the security settings of"
+              + " the original. Change them afterward with matriarch edit-config.");
+    }
     if (virtualIps.isEmpty()) {
       virtualIps = carried.routing().virtualIps();
     }
     isCopy = asCopy;
-  }
-
-  public void usePgBouncer() {
-    withPgBouncer = true;
   }
 
   public EtcdOptions etcd() {
@@ -170,6 +188,20 @@ public final class ClusterOptions {
 
   public boolean encryptsBackups() {
     return withBackups() && ((isSecure() && existingStanza.isEmpty()) || backupKey.isGiven());
+  }
+
+  /** Refuses to make a backup key on a member, where it would be lost together with the data. */
+  public void requireKeptBackupKey(List<Member> members) {
+    if (encryptsBackups()
+        && !backupKey.isGiven()
+        && members.stream().anyMatch(it -> HostAddresses.include(it.host()))) {
+      throw new CliFailure(
+          """
+          the backups will be encrypted, and a key that is made on this member would be lost with the cluster. Create the key on a host that is not a member, and keep it there:
+            (umask 077; set -C; echo "repo1-cipher-pass=$(openssl rand -hex 32)" >backup-key.conf)
+          Then copy it to this host, and add --backup-key-file backup-key.conf.\
+          """);
+    }
   }
 
   /** The given key, or else a new one with each call. */

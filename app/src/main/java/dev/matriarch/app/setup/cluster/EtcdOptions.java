@@ -111,8 +111,8 @@ public final class EtcdOptions {
         "--etcd-cacert and --etcd-cert require URLs that begin with https://.");
     refuseIf(
         isSecure && !(usesTls && (username.isPresent() || certificate.isPresent())),
-        "--secure requires https:// URLs in --etcd, and --etcd-username or --etcd-cert. Any client"
-            + " that can write to etcd controls the cluster.");
+        "any client that can write to etcd controls the cluster. Use https:// URLs in --etcd, and"
+            + " --etcd-username or --etcd-cert. To do without, specify --no-secure.");
     if (EtcdTls.read(settings) instanceof PemContext.Unusable(var problems)) {
       throw failure(problems);
     }

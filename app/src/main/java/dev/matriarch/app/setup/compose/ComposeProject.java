@@ -40,11 +40,8 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
         description = "The image for --compose (default: matriarch:VERSION).")
     private Optional<String> image = Optional.empty();
 
-    @Option(
-        names = "--no-pgbouncer",
-        description =
-            "With --compose: run no PgBouncer in the containers. Clients then get errors in a"
-                + " switchover.")
+    /** Names the default. */
+    @Option(names = "--no-pgbouncer", hidden = true)
     private boolean withoutPgBouncer;
 
     /**
@@ -52,7 +49,8 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
      *
      * @throws CliFailure if the other options or the members do not fit containers
      */
-    public Optional<ComposeProject> project(String scope, List<Member> members, ParseResult given) {
+    public Optional<ComposeProject> project(
+        String scope, List<Member> members, boolean withPgBouncer, ParseResult given) {
       if (!isWanted) {
         refuseIf(image.isPresent(), "--image requires --compose.");
         refuseIf(withoutPgBouncer, "--no-pgbouncer requires --compose.");
@@ -63,9 +61,9 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
           !name.matches("\\w[\\w./:@-]*"),
           "--image: \"%s\" is not an image name. Use the form NAME:TAG.".formatted(name));
       refuseIf(
-          withoutPgBouncer && given.hasMatchedOption("--pgbouncer"),
+          withoutPgBouncer && withPgBouncer,
           "--pgbouncer and --no-pgbouncer cannot be used together.");
-      var project = new ComposeProject(new ComposeFile(scope, name), members, !withoutPgBouncer);
+      var project = new ComposeProject(new ComposeFile(scope, name), members, withPgBouncer);
       for (var option : given.matchedOptions()) {
         refuseIf(
             !SUPPORTED.contains(option.longestName()),
@@ -87,7 +85,9 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
           "--clients",
           "--tls",
           "--secure",
+          "--no-secure",
           "--pgbouncer",
+          "--pool",
           "--no-pgbouncer");
 
   public ComposeProject {
@@ -280,14 +280,13 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
                 : "");
   }
 
-  private String dsnCommand(String member) {
-    return "docker compose exec %s matriarch dsn --for libpq --route %s"
-        .formatted(member, withPgBouncer ? "pooled" : "direct");
+  private static String dsnCommand(String member) {
+    return "docker compose exec %s matriarch dsn --for libpq --route direct".formatted(member);
   }
 
   private String routes() {
     return withPgBouncer
-        ? "HAProxy has port 5002 for applications, 5000 for migrations, and 5003 for reads.\n"
+        ? "HAProxy has port 5000 for the primary, 5002 for PgBouncer, and 5003 for reads.\n"
         : "HAProxy has port 5000 for the primary, and 5003 for reads.\n";
   }
 }

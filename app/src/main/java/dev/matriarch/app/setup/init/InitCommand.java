@@ -98,8 +98,10 @@ public final class InitCommand implements Callable<Integer> {
                 ask(prompt, "Addresses of the members, separated by spaces", "").split("[\\s,]+"))
             : hosts;
     var members = Member.parseAll(written, witnesses);
-    var project = compose.project(scope, members, spec.commandLine().getParseResult());
-    project.filter(ComposeProject::withPgBouncer).ifPresent(_ -> options.usePgBouncer());
+    var project =
+        compose.project(
+            scope, members, options.withPgBouncer(), spec.commandLine().getParseResult());
+    options.settleSecurity(adoption.isGiven() || fromBackup.isGiven());
     options.etcd().check(scope, members, options.isSecure());
     var origin =
         standby
@@ -112,6 +114,7 @@ public final class InitCommand implements Callable<Integer> {
     origin.checkRepository(cluster.settings());
     PgBackRestSupport.of(cluster.settings())
         .ifPresent(it -> check(it, project.isPresent() ? List.of() : members));
+    options.requireKeptBackupKey(members);
     options.etcd().requireUnusedName(scope).ifPresent(this::warn);
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
     target.create(cluster, members, options);
@@ -246,7 +249,7 @@ public final class InitCommand implements Callable<Integer> {
             hostSteps(),
             psql(target, cluster),
             ClusterDirectory.word(target.clients().path()),
-            route(cluster.origin()),
+            cluster.origin().acceptsWrites() ? "direct" : "read",
             cluster.origin().port(),
             cluster.origin().port(),
             options.withPgBouncer() ? ", 6432" : "",
@@ -254,14 +257,6 @@ public final class InitCommand implements Callable<Integer> {
             notes(target, cluster.origin()),
             target.caKey(),
             Openssl.MEMBER_DAYS);
-  }
-
-  /** A standby cluster has neither a primary nor PgBouncers that serve. */
-  private String route(DataOrigin origin) {
-    if (!origin.acceptsWrites()) {
-      return "read";
-    }
-    return options.withPgBouncer() ? "pooled" : "direct";
   }
 
   private static String psql(ClusterDirectory target, NewCluster cluster) {
@@ -303,8 +298,7 @@ public final class InitCommand implements Callable<Integer> {
     }
     if (options.withPgBouncer()) {
       notes.append(
-          "Use --route direct for migrations, advisory locks and LISTEN, which need their own"
-              + " session.\n");
+          "Use --route pooled only for applications that keep no state in their sessions.\n");
     }
     if (options.withPgBouncer() && !options.isSecure()) {
       notes.append(

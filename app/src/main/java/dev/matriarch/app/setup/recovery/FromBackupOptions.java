@@ -77,6 +77,10 @@ public final class FromBackupOptions {
               + " minutes.")
   private boolean isOriginalGone;
 
+  public boolean isGiven() {
+    return isGiven;
+  }
+
   /**
    * Reads the repository, and adds what the cluster used to {@code options}. Empty without {@code
    * --from-backup}.

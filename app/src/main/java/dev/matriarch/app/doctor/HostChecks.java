@@ -11,6 +11,8 @@ import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.SyncMode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -164,6 +166,11 @@ public record HostChecks(
       return Check.WATCHDOG.ok("watchdog.mode is off");
     }
     var device = watchdog.device();
+    if (watchdog.mode() != WatchdogSettings.Mode.REQUIRED
+        && dynamic.synchronous().mode() != SyncMode.OFF
+        && Files.notExists(device)) {
+      return Check.WATCHDOG.ok("there is no %s, which synchronous mode does not need".formatted(device));
+    }
     var problem =
         new Watchdog(watchdog)
             .problem(dynamic.ttl())

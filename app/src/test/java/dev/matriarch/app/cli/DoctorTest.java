@@ -138,6 +138,17 @@ final class DoctorTest {
   }
 
   @Test
+  void aMissingWatchdogIsReportedOnlyWithAsynchronousReplication() throws IOException {
+    var keys = postgresql() + "watchdog: {device: %s/watchdog}\n".formatted(folder);
+
+    assertThat(doctor(file("a", "", keys + "bootstrap: {dcs: {synchronous_mode: false}}")).out())
+        .contains("no watchdog is used");
+    assertThat(doctor(file("a", "", keys + "bootstrap: {dcs: {synchronous_mode: quorum}}")).out())
+        .contains("watchdog")
+        .doesNotContain("no watchdog is used");
+  }
+
+  @Test
   void rootTestsPermissionsAsTheUserOfTheService() throws IOException {
     assumeThat(USER).isEqualTo("root");
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -78,9 +78,13 @@ class OlderProceduresTest {
   }
 
   static Path older() throws IOException {
+    return released(RELEASE);
+  }
+
+  static Path released(String version) throws IOException {
     var module = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
     return new OlderBuild(
             module.resolve(".."), module.resolve("target/upgrade"), System.out::println)
-        .program(RELEASE);
+        .program(version);
   }
 }

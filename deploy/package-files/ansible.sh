@@ -21,12 +21,8 @@ prepare_ssh() {
 
 # write_inventory PACKAGE HOST...
 write_inventory() {
-  local node server='postgresql, pgbackrest, pgbouncer' options
-  options=$(printed getting-started/production.md 'matriarch init')
-  options=--${options#* --}
-  [[ $options == *--virtual-ip* ]] || options+=" --virtual-ip $virtual_ip"
-  # The role adds it for a cluster with application hosts.
-  [[ $single == yes ]] || options=${options/ --pgbouncer/}
+  local node server='postgresql, pgbackrest' options="--backup /backup --virtual-ip $virtual_ip"
+  [[ $single == no ]] || options+=' --pool postgres'
   [[ $format == deb ]] || server=postgresql$major-server
   cat >"$controller/inventory.yml" <<YAML
 matriarch:
@@ -85,7 +81,7 @@ ansible_install() {
   read_password "$controller/.matriarch/main"
   expect 'the output has no password' not grep -F "$password" "$controller/output"
   expect 'the first backup is complete' grep 'Last good backup: .* ago' <(on node1 matriarch list)
-  expect 'the controller has its key' test -s "$controller/.matriarch/main/backup-key.conf"
+  expect 'the controller has its key' cmp "$controller/.matriarch/main/backup-key.conf" "$work/node1/root/etc/matriarch/backup-key.conf"
 }
 
 # logs_in ROLE HOST PORT
@@ -96,14 +92,18 @@ logs_in() {
 
 create_application() { await 60 sql "CREATE USER app PASSWORD '$app_password'; GRANT CREATE ON SCHEMA public TO app"; }
 
-ansible_upgrade() {
-  step 'running the role again'
-  await 60 has_parameter
+check_pgbouncer() {
   expect 'clients can connect through PgBouncer' logs_in app "${address[node1]}" 6432
   expect 'the superuser cannot' not logs_in postgres "${address[node1]}" 6432
   on node1 systemctl kill --signal=KILL pgbouncer
   await 60 logs_in app "${address[node1]}" 6432
   say '  ok: PgBouncer returns after a crash'
+}
+
+ansible_upgrade() {
+  step 'running the role again'
+  await 60 has_parameter
+  if [[ $single == yes ]]; then check_pgbouncer; else expect 'no PgBouncer runs' not on node1 systemctl is-active pgbouncer; fi
   expect 'clients can connect to the virtual IP' logs_in postgres "$virtual_ip" 5432
   expect 'a second run changes nothing' play_changes_nothing
   expect_no_ca_on_hosts
@@ -126,14 +126,13 @@ check_ansible_single() {
 
 haproxy_file() { on client cat /etc/haproxy/haproxy.cfg; }
 has_current_routes() { same "$(haproxy_file | tail -n +2)" "$(on node1 matriarch print-config haproxy | sed 's/bind \*:/bind 127.0.0.1:/')"; }
-haproxy_uses() { grep -q "^pgbouncer,$1,.*,UP," <(on client curl -sf 'http://127.0.0.1:7000/;csv'); }
-writer_has_one_session() { [[ $(tail -n 1 "$logs/acknowledged") == 1??????\ * ]]; }
+haproxy_uses() { grep -q "^read,$1,.*,UP," <(on client curl -sf 'http://127.0.0.1:7000/;csv'); }
 
 # The writer uses the string that the role has shown.
 use_shown_string() {
   local string
   string=$(grep -m 1 -o 'host=127[^"]*' "$controller/output") || die 'the role has shown no connection string'
-  expect 'the string has the pooled port, and verifies the server' grep 'port=5002 .*sslmode=verify-' <<<"$string"
+  expect "the string has the primary's port, and verifies the server" grep 'port=5000 .*sslmode=verify-' <<<"$string"
   create_application
   echo "$string" >"$work/connection"
 }
@@ -162,11 +161,10 @@ check_ansible() {
   await_healthy
   expect 'no other agent was restarted' same "$agents" "$(agent_start node1 && agent_start node2)"
   expect "HAProxy's file is what the cluster prints" has_current_routes
-  expect 'other hosts cannot use this HAProxy' not on node1 bash -c ": <>/dev/tcp/${address[client]}/5002"
+  expect 'other hosts cannot use this HAProxy' not on node1 bash -c ": <>/dev/tcp/${address[client]}/5000"
   await 60 haproxy_uses node3
   keep_other_haproxy
   await_row
-  expect "the reloads have not ended the writer's session" writer_has_one_session
   # The restarted agents must no longer warn that two members survive no failure.
   grown=$EPOCHSECONDS
   ansible_upgrade "$2"

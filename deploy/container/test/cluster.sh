@@ -19,7 +19,10 @@ connect_application() {
   command=$(block containers 'Connecting applications' 2)
   inside client tee /etc/haproxy/ca.crt <client/ca.crt >/dev/null
   application=$(eval "$command" 2>>"$logs/commands.log") || failed "could not run $command"
-  expect 'the string has the pooled port, and verifies the server' grep 'port=5002 .*sslmode=verify-' <<<"$application"
+  expect "the string has the primary's port, and verifies the server" grep 'port=5000 .*sslmode=verify-' <<<"$application"
+  await application_psql -c 'SELECT 1'
+  # The writer must get no error in a switchover.
+  application=$(eval "${command/direct/pooled}" 2>>"$logs/commands.log") || failed 'could not print the pooled string'
 }
 
 uses_pgbouncer_of() { grep "^pgbouncer,$1,.*,UP," <(nsenter -t "${process[haproxy]}" -n curl --noproxy '*' -sf 'http://127.0.0.1:7000/;csv'); }
@@ -68,7 +71,7 @@ expect_no_lost_row() {
 start_cluster() {
   local name project=$work/projects/main
   step 'bootstrapping the cluster of compose.yaml'
-  init_project main --secure "${members[@]}"
+  init_project main --pool postgres "${members[@]}"
   cd "$project" || exit
   { block containers 'Connecting applications' 1 | sed s/change-me/secret/ && echo 'CREATE TABLE rows (n bigint); GRANT ALL ON rows TO app'; } >initdb.d/rows.sql
   password=$(cut -d : -f 5 "$project/superuser.pgpass")
@@ -97,6 +100,7 @@ switch_over() {
 
 crash_pgbouncers() {
   local member
+  expect 'PgBouncer has no capability' grep -E 'CapEff:\s0*$' "/proc/$(processes pg1 -x pgbouncer)/status"
   step 'killing all PgBouncers'
   for member in "${members[@]}"; do kill -KILL "$(processes "$member" -x pgbouncer)"; done
   for member in "${members[@]}"; do await has_logged "$member" 'PgBouncer exited'; done

@@ -104,7 +104,7 @@ has_stopped_cleanly() { sed -n '/because the container is stopping/,$p' "$logs/$
 check_own_host() {
   local folder=$work/projects/hosts/node1
   step "starting a host's own compose.yaml, with HTTPS"
-  init_project hosts --secure 10.0.0.200
+  init_project hosts 10.0.0.200
   sed -i 's|^restapi:|ctl: {cacert: /etc/matriarch/ca.crt}\n&\n  certfile: /etc/matriarch/member.crt\n  keyfile: /etc/matriarch/member.key|' "$folder/matriarch.yml"
   load_project "$folder/compose.yaml"
   create node1 10.0.0.200
@@ -112,8 +112,7 @@ check_own_host() {
   await is_healthy node1
   expect 'the agent has the capabilities for its priority' grep -E 'CapAmb:\s0*804000' "/proc/$(agent_of node1)/status"
   expect 'PostgreSQL has none' grep -E 'CapEff:\s0*$' "/proc/$(postmaster_of node1)/status"
-  await has_logged node1 'routes to 10.0.0.200:5432'
-  expect 'PgBouncer has none' grep -E 'CapEff:\s0*$' "/proc/$(processes node1 -x pgbouncer)/status"
+  expect 'no PgBouncer runs' not processes node1 -x pgbouncer
   expect 'doctor finds no error' inside node1 matriarch doctor
   stop node1
 }

@@ -8,7 +8,6 @@ matriarch_group: matriarch
 matriarch_cluster: main
 matriarch_directory: "{{ inventory_dir }}/.matriarch/{{ matriarch_cluster }}"
 matriarch_init_options: []
-matriarch_pgbouncer: "{{ groups[matriarch_client_group] | default([]) | length > 0 }}"
 
 matriarch_client_group: matriarch_clients
 matriarch_haproxy_address: 127.0.0.1

@@ -24,8 +24,7 @@
         argv: "{{ ['matriarch', 'dsn', '--route', matriarch_route] + matriarch_dsn_options }}"
       vars:
         matriarch_route: >-
-          {{ 'read' if 'Standby Leader' in matriarch_roles.stdout | from_json | map(attribute='Role')
-          else 'pooled' if matriarch_haproxy.stdout is search('(?m)^ +bind .*:5002$') else 'direct' }}
+          {{ 'read' if 'Standby Leader' in matriarch_roles.stdout | from_json | map(attribute='Role') else 'direct' }}
       register: matriarch_dsn
       changed_when: false
 
@@ -67,7 +66,7 @@
     validate: /usr/sbin/haproxy -c -f %s
   register: matriarch_routes
 
-# A reload keeps the open sessions, and starts a service that is stopped.
+# A reload also starts a service that is stopped.
 - name: Start or reload HAProxy
   ansible.builtin.systemd:
     name: haproxy

@@ -3,9 +3,11 @@
   ansible.builtin.include_tasks: generate.yml
   vars:
     matriarch_arguments: >-
-      {{ ['init', matriarch_cluster] + matriarch_members | map(attribute='arguments') | flatten + matriarch_init_options
-      + (['--pgbouncer'] if matriarch_pgbouncer | bool and '--pgbouncer' not in matriarch_init_options else []) }}
+      {{ ['init', matriarch_cluster] + matriarch_members | map(attribute='arguments') | flatten + matriarch_init_options }}
     matriarch_inputs: []
+    matriarch_needs_key: >-
+      {{ '--backup' in matriarch_option_names
+      and matriarch_option_names | intersect(['--no-secure', '--from-backup', '--backup-key-file']) | length == 0 }}
   when:
     - inventory_hostname == matriarch_command_host
     - matriarch_installed | length == 0
@@ -31,6 +33,7 @@
   vars:
     matriarch_arguments: "{{ ['member', 'add'] + matriarch_new.arguments }}"
     matriarch_inputs: [ca.crt, ca.key]
+    matriarch_needs_key: false
   loop: "{{ matriarch_uninstalled if inventory_hostname == matriarch_command_host else [] }}"
   loop_control:
     loop_var: matriarch_new

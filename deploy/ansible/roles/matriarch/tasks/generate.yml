@@ -3,6 +3,7 @@
 - name: Generate the members' folders
   vars:
     matriarch_output: "{{ matriarch_temporary.path }}/cluster"
+    matriarch_key: "{{ matriarch_temporary.path }}/backup-key.conf"
   block:
     - name: Create the cluster's directory on the controller
       ansible.builtin.file:
@@ -28,9 +29,21 @@
       diff: false
       loop: "{{ matriarch_inputs }}"
 
+    # init makes no key on a member. This one is fetched with the other files, before any member is installed.
+    - name: Create the key of the backups
+      ansible.builtin.copy:
+        content: |
+          repo1-cipher-pass={{ lookup('ansible.builtin.password', '/dev/null', length=64, chars=['ascii_letters', 'digits']) }}
+        dest: "{{ matriarch_key }}"
+        mode: "0600"
+      no_log: true
+      when: matriarch_needs_key | bool
+
     - name: Write the folders
       ansible.builtin.command:
-        argv: "{{ ['matriarch'] + matriarch_arguments + ['--dir', matriarch_output] }}"
+        argv: >-
+          {{ ['matriarch'] + matriarch_arguments + ['--dir', matriarch_output]
+          + (['--backup-key-file', matriarch_key] if matriarch_needs_key | bool else []) }}
       changed_when: true
 
     - name: List the new files

@@ -16,7 +16,6 @@
     path: /var/lib/matriarch/pgbouncer.ini
     get_checksum: false
   register: matriarch_pgbouncer_file
-  when: matriarch_pgbouncer | bool
 
 # With only some of the hosts, an existing cluster could go unnoticed.
 - name: Check that the play has all hosts of the cluster
@@ -33,4 +32,4 @@
       witness: "{{ matriarch_witness | bool }}"
       arguments: "{{ (['--witness'] if matriarch_witness | bool else []) + [matriarch_name ~ '=' ~ matriarch_address] }}"
       installed: "{{ matriarch_file.stat.exists }}"
-      pooled: "{{ matriarch_pgbouncer_file.stat.exists | default(false) }}"
+      pooled: "{{ matriarch_pgbouncer_file.stat.exists }}"

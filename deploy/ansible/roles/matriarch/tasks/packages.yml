@@ -18,13 +18,14 @@
     name: "{{ matriarch_postgresql_packages }}"
   when: matriarch_postgresql_packages | length > 0 and not matriarch_member.witness
 
-- name: Install PgBouncer on a new member, unless the cluster runs without it
+- name: Install PgBouncer on a new member of a cluster that uses it
   ansible.builtin.package:
     name: pgbouncer
   when:
-    - matriarch_pgbouncer | bool
     - not (matriarch_member.installed or matriarch_member.witness)
-    - matriarch_installed | length == 0 or matriarch_installed | selectattr('pooled') | list | length > 0
+    - >-
+      (matriarch_installed | selectattr('pooled') if matriarch_installed | length > 0
+      else matriarch_option_names | intersect(['--pool', '--pgbouncer'])) | list | length > 0
 
 - name: Install Matriarch
   when: not (ansible_check_mode and matriarch_copied is changed)

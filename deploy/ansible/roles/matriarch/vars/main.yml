@@ -4,6 +4,7 @@ matriarch_installed: "{{ matriarch_members | selectattr('installed') | list }}"
 matriarch_uninstalled: "{{ matriarch_members | rejectattr('installed') | list }}"
 # The host that runs the commands for the whole cluster.
 matriarch_command_host: "{{ ((matriarch_installed + matriarch_members) | rejectattr('witness') | first).host }}"
+matriarch_option_names: "{{ matriarch_init_options | map('string') | map('regex_replace', '=.*', '') | list }}"
 # In memory, because it holds keys and passwords for a moment.
 matriarch_staging: /run/matriarch-ansible
 matriarch_package_copy: "/var/cache/matriarch-ansible/matriarch{{ matriarch_package | splitext | last }}"

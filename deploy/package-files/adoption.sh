@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Sourced by trial: a Debian server becomes a cluster, loses all its hosts, and returns from S3, with the commands of the manual.
 # shellcheck disable=SC2034,SC2154
+readonly commands_max=17
 
 as_postgres() { on "$1" runuser -u postgres -- "$pg_bin/psql" -XqAt -v ON_ERROR_STOP=1 "${@:2}"; }
 
@@ -49,10 +50,10 @@ expect_same_database() {
 }
 
 # The commands of a page, with this network's S3 as the repository. A recovery within minutes of the loss requires --original-is-gone.
-# The adopted cluster also gets a virtual IP, which the recovered one must inherit.
+# The adopted cluster also gets a virtual IP and PgBouncer, which the recovered one must inherit.
 commands_with_s3() {
   page_commands "$@" | sed -E "s/ --s3-[a-z-]+ [^ ]+//g; s/postgresql-15/postgresql-$major/; s/--from-backup/& --original-is-gone/
-    s/--adopt/& --virtual-ip $virtual_ip/
+    s/--adopt/& --virtual-ip $virtual_ip --pool app/
     s|--backup [^ ]+|--backup s3://bucket/main --s3-endpoint $s3_endpoint --s3-region eu-west-1 --s3-key-file keys|"
 }
 
@@ -105,10 +106,10 @@ adopt_wrongly() {
 # The application changes to the string that the manual recommends.
 connect_to_cluster() {
   cp "$written/ca.crt" "$work/client/root/root/"
-  has_virtual_ip=yes
+  has_virtual_ip=yes has_pgbouncer=yes
   await_production
   set_up_haproxy
-  connect_application "${dsn[pooled]}"
+  connect_application "${dsn[direct]}"
 }
 
 adopt_server() {

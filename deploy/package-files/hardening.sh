@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034,SC2154
 readonly differences=$work/differences
 
-# Writes "MEMBER|HINT" for each difference from a cluster of init --secure. The CA is on node1.
+# Writes "MEMBER|HINT" for each difference from a new cluster. The CA is on node1.
 find_differences() {
   { in_home node1 'matriarch doctor -f tsv' || true; } | tee -a "$logs/doctor.tsv" |
     awk -F '\t' '$2 == "security" && $3 != "ok" { print ($1 ? $1 : "node1") "|" $5 } END { exit NR < 2 }' >"$differences" || die 'doctor printed nothing'
@@ -36,8 +36,14 @@ add_haproxy() {
 # check_hardening OLD.deb NEW.deb
 check_hardening() {
   local servers leader node poolers=()
-  has_virtual_ip=yes
-  set_up_production "$1" "--tls --virtual-ip $virtual_ip"
+  has_virtual_ip=yes has_pgbouncer=yes
+  install_hosts "$1" "--tls --pgbouncer --backup /backup --virtual-ip $virtual_ip"
+  start_agents
+  # 0.4.0 does not take the first backup by itself.
+  type_on node2 'matriarch backup'
+  await 180 has_backup
+  on_leader "CREATE USER app PASSWORD '$app_password'" 'CREATE DATABASE app OWNER app'
+  await_production
   on client install -m 644 /root/ca.crt /etc/haproxy/
   for node in "${nodes[@]}"; do poolers+=("$(pooler "$node") dbname=app sslrootcert=/etc/haproxy/ca.crt"); done
   create_tables "${poolers[0]}"
@@ -55,6 +61,7 @@ check_hardening() {
   await_production
   step 'running the commands that doctor prints'
   follow_doctor
+  type_on node1 "matriarch edit-config --force -s 'pgbouncer.databases={app: \"\"}' -s pgbouncer.pool_percent=50"
   start_capture
   type_on node1 "$(printed production/security.md 'matriarch password rotate all')"
   note_passwords

@@ -10,7 +10,9 @@ procedure_witness() {
   expect 'the third host has no PostgreSQL' in_home node3 "apt-get purge -y 'postgresql*' pgbouncer pgbackrest && userdel -r postgres"
   nodes=(node1 node2 node3)
   install_package "$package"
-  as_printed node1 'matriarch init main 10.0.0.1 10.0.0.2 --witness 10.0.0.3 --secure --pgbouncer --backup /backup'
+  has_pgbouncer=no
+  type_on node1 'matriarch backup --create-key backup-key.conf'
+  as_printed node1 'matriarch init main 10.0.0.1 10.0.0.2 --witness 10.0.0.3 --backup /backup --backup-key-file backup-key.conf'
   start_members main
   nodes=(node1 node2)
   await_healthy
@@ -18,7 +20,7 @@ procedure_witness() {
   on_leader "CREATE USER app PASSWORD '$app_password'" 'CREATE DATABASE app OWNER app'
   set_up_haproxy
   type_on node1 'matriarch list    # on a cluster with a witness'
-  connect_application "${dsn[pooled]}"
+  connect_application "${dsn[direct]}"
   start_writer
   fail_over
   kill_host "$(standby)"
@@ -26,15 +28,10 @@ procedure_witness() {
   stop_writer
 }
 
-stop_writer() {
-  kill "$writer"
-  wait "$writer" || true
-}
-
 procedure_pair() {
   follow production/two-hosts 'a cluster of two members'
   new_members node1=10.0.0.1 node2=10.0.0.2
-  type_on node1 'matriarch init main 10.0.0.1 10.0.0.2 --secure'
+  type_on node1 'matriarch init main 10.0.0.1 10.0.0.2'
   start_members main
   await_healthy
   make_leader node1
@@ -144,10 +141,10 @@ procedure_two_hosts() {
   follow production/two-hosts 'without a third host'
   new_members node1=10.0.0.1 west1=10.0.0.2
   east=(node1) west=(west1) nodes=(node1)
-  as_printed node1 'matriarch init east 10.0.0.1 --secure'
+  as_printed node1 'matriarch init east 10.0.0.1'
   as_printed node1 'matriarch install --start east/node1'
   await_healthy
-  as_printed node1 'matriarch init west 10.0.0.2 --secure --standby-of 10.0.0.1'
+  as_printed node1 'matriarch init west 10.0.0.2 --standby-of 10.0.0.1'
   admit_west
   as_printed node1 'scp -rp west/node1 10.0.0.2:'
   as_printed west1 'matriarch install --start node1'
@@ -158,10 +155,10 @@ procedure_data_centers() {
   follow production/standby-clusters 'creating a standby cluster'
   new_members node{1=10.0.0.1,2=10.0.0.2,3=10.0.0.3} west{1=10.1.0.1,2=10.1.0.2,3=10.1.0.3}
   east=(node1 node2 node3) west=(west1 west2 west3) nodes=(node1 node2 node3)
-  type_on node1 'matriarch init east 10.0.0.1 10.0.0.2 10.0.0.3 --secure'
+  type_on node1 'matriarch init east 10.0.0.1 10.0.0.2 10.0.0.3'
   start_members east
   await_healthy
-  as_printed node1 'matriarch init west 10.1.0.1 10.1.0.2 10.1.0.3 --secure --clients 10.0.0.0/24 --clients 10.1.0.0/24 --standby-of 10.0.0.1 10.0.0.2 10.0.0.3'
+  as_printed node1 'matriarch init west 10.1.0.1 10.1.0.2 10.1.0.3 --clients 10.0.0.0/24 --clients 10.1.0.0/24 --standby-of 10.0.0.1 10.0.0.2 10.0.0.3'
   admit_west
   type_on node1 'scp -rp west 10.1.0.1:'
   nodes=("${west[@]}")

@@ -163,13 +163,7 @@ check_lifecycle() {
   expect 'the example is a valid configuration' on node1 matriarch --validate-config /usr/share/doc/matriarch/examples/matriarch.yml
   check_processes "$(leader)"
   start_writer
-  expect 'doctor --strict passes' on node1 matriarch doctor --strict
-  step 'switching over'
-  run_tutorial 6
-  await_healthy
-  expect_no_lost_row
-  fail_over
-  expect_whole_tutorial
+  finish_tutorial
   node=$(leader)
   step "rebooting the leader, $node"
   reboot_and_check "$node"

@@ -33,7 +33,7 @@ after_installation() {
   elif [ -z "$1" ] && [ -e /etc/matriarch/matriarch.yml ]; then
     echo 'matriarch: this host already has a member. To enable and start its services: matriarch install --start'
   elif [ -z "$1" ]; then
-    echo 'matriarch: nothing is running yet. For a new cluster run "matriarch init" once, with --adopt if your server has data; see /usr/share/doc/matriarch/getting-started/tutorial.md'
+    echo 'matriarch: nothing is running yet. For a new cluster run "matriarch init" once, with --adopt if your server has data; see /usr/share/doc/matriarch/getting-started/production.md'
   fi
   if [ -n "$1" ] && [ -n "$(agents)" ]; then
     echo "matriarch: PostgreSQL keeps running, and these agents still run $1:"

@@ -43,8 +43,7 @@ new_production_cluster() {
   new_hosts "${first_hosts[@]}"
   find "$work/backup" -mindepth 1 -delete
   nodes=(node1 node2 node3)
-  set_up_production "$package" --secure
-  set_up_haproxy
+  set_up_production "$package"
   create_tables "${dsn[direct]}"
   make_leader node1
 }
@@ -103,20 +102,21 @@ on_leader() { as_postgres "$(leader)" "${@/#/--command=}"; }
 has_setting() { [[ $(as_postgres "$1" -c "SHOW $2") == "$3" ]]; }
 console() { as_postgres "$1" -p 6432 -U pgbouncer -c "$2"; }
 has_pool_size() { answers "$(pooler "$1")" && console "$1" 'SHOW DATABASES' | grep -Eq "^app\|([^|]*\|){4}$2\|"; }
+has_limit() { grep -E "^app *=.* max_db_connections=$2\\b" "$work/$1/root/var/lib/matriarch/pgbouncer.ini" >/dev/null; }
 
 size_pools() {
   local node
   follow production/pgbouncer 'sizing the pools'
-  expect 'a pool has 20 connections' has_pool_size node1 20
-  expect 'PostgreSQL admits 100' has_setting node1 max_connections 100
+  expect 'a pool has 16 connections' has_pool_size node1 16
+  expect 'PostgreSQL admits 200' has_setting node1 max_connections 200
   expect 'PgBouncer admits 800 clients' grep '^max_client_conn|800|' <(console node1 'SHOW CONFIG')
   start_load "${dsn[pooled]}"
-  as_printed node1 "matriarch edit-config -s 'pgbouncer.databases.*=pool_size=12'"
-  for node in "${nodes[@]}"; do await 30 has_pool_size "$node" 12; done
-  as_printed node1 'matriarch edit-config -p max_connections=200'
+  as_printed node1 'matriarch edit-config -s pgbouncer.databases.app=max_db_connections=10'
+  for node in "${nodes[@]}"; do await 30 has_limit "$node" 10; done
+  as_printed node1 'matriarch edit-config -p max_connections=300'
   as_printed node1 'matriarch restart --rolling --pending    # on a cluster with a new max_connections'
   await_production
-  for node in "${nodes[@]}"; do expect "$node admits 200 connections" has_setting "$node" max_connections 200; done
+  for node in "${nodes[@]}"; do expect "$node admits 300 connections" has_setting "$node" max_connections 300; done
   stop_load
   in_home node3 "sed -i 's/^max_client_conn = .*/max_client_conn = 2000/' /etc/pgbouncer/matriarch.ini &&
     printf '[Service]\nLimitNOFILE=8192\n' >/etc/systemd/system/pgbouncer.service.d/override.conf &&
@@ -183,6 +183,7 @@ report_memory() {
 
 procedure_clients() {
   new_production_cluster
+  add_pgbouncer
   size_pools
   read_from_standbys
   report_memory
@@ -333,7 +334,7 @@ procedure_new_name() {
   await_routes
   expect 'the cluster has the new name' lists 'Cluster: shop'
   make_leader node2
-  await 60 says pooled 'SELECT count(*) FROM pgbench_accounts' 100000
+  await 60 says direct 'SELECT count(*) FROM pgbench_accounts' 100000
   say '  ok: the rows are there after a switchover'
 }
 
@@ -376,7 +377,7 @@ add_second_cluster() {
 
 procedure_service() {
   new_members node1=10.0.0.1 node2=10.0.0.2 node3=10.0.0.3
-  type_on node1 'matriarch init main 10.0.0.1 10.0.0.2 10.0.0.3 --secure'
+  type_on node1 'matriarch init main 10.0.0.1 10.0.0.2 10.0.0.3'
   start_members main
   await_healthy
   rotate_logs

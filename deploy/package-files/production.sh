@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Sourced by trial: sets up the cluster of docs/getting-started/production.md, and changes its members and passwords under load.
+# Sourced by trial: sets up the cluster of docs/getting-started/production.md, adds PgBouncer, and changes its members and passwords under load.
 # shellcheck disable=SC2034,SC2154
-readonly virtual_ip=10.0.0.100 commands_max=17
-loads=() load_start='' has_virtual_ip=no
+readonly virtual_ip=10.0.0.100
+loads=() load_strings=() load_start='' has_virtual_ip=no has_pgbouncer=no
 
 # printed PAGE START: the first command of a page of the manual that begins like this, without its comment.
 printed() {
@@ -44,17 +44,6 @@ type_on() {
   fi
 }
 
-# run_production STEP [OPTIONS]: the options replace --secure.
-run_production() {
-  local lines line host
-  mapfile -t lines < <(page_commands getting-started/production "$1")
-  ((${#lines[@]} > 0)) || die "the page has no commands in step $1"
-  for line in "${lines[@]}"; do
-    host=${line##*# on } line=${line/--secure/${2:---secure}}
-    type_on "${host/any member/node2}" "${line%%  *}"
-  done
-}
-
 # Stands in for NFS. The mounts must exist before the hosts boot.
 share_repository() {
   local host
@@ -81,24 +70,39 @@ connect_application() { echo "$1" >"$work/connection"; }
 await_production() {
   local node
   await_healthy
-  for node in "${nodes[@]}"; do await 60 answers "$(pooler "$node")"; done
+  [[ $has_pgbouncer == no ]] || for node in "${nodes[@]}"; do await 60 answers "$(pooler "$node")"; done
   [[ $has_virtual_ip == no ]] || await 60 answers "host=$virtual_ip sslmode=verify-ca"
 }
 
-# set_up_production PACKAGE.deb OPTIONS: all but HAProxy.
+# set_up_production PACKAGE.deb: the tutorial, until the application is connected.
 set_up_production() {
-  step 'setting up the production cluster'
-  expect "the manual needs at most $commands_max commands" test "$(page_commands getting-started/production | wc -l)" -le "$commands_max"
-  cp "$1" "$work/client/root/root/matriarch_0_amd64.deb"
-  run_production 1 "$2"
-  run_production 2
-  await_healthy
-  # 0.4.0 does not take the first backup by itself.
-  [[ $production != hardening ]] || type_on node2 'matriarch backup'
-  await 180 has_backup
-  cp "$written/ca.crt" "$work/client/root/root/"
-  on "$(leader)" runuser -u postgres -- "$pg_bin/psql" -Xq -c "CREATE USER app PASSWORD '$app_password'" -c 'CREATE DATABASE app OWNER app'
+  has_pgbouncer=no
+  install_hosts "$1"
+  start_cluster
+  read_strings
+}
+
+# With the commands of docs/production/pgbouncer.md.
+add_pgbouncer() {
+  local node
+  step 'adding PgBouncer'
+  for node in "${nodes[@]}"; do type_on "$node" "$(printed production/pgbouncer.md 'apt-get install')"; done
+  type_on node1 "$(printed production/pgbouncer.md 'matriarch edit-config -s pgbouncer.socket')"
+  for node in "${nodes[@]}"; do type_on "$node" "$(printed production/pgbouncer.md 'matriarch install')"; done
+  has_pgbouncer=yes
   await_production
+  type_on node1 "$(printed production/haproxy.md 'matriarch print-config haproxy >')"
+  reload_haproxy node1 "scp -p haproxy.cfg ${address[client]}:/etc/haproxy/" "ssh ${address[client]} systemctl reload haproxy"
+  read_strings
+}
+
+# The hosts have this machine's kernel parameters, which can differ from Debian's.
+has_no_finding() {
+  local allowed='^$'
+  [[ $(</proc/sys/fs/protected_symlinks) == 1 ]] || allowed=fs.protected_symlinks
+  on node1 matriarch doctor --strict -f tsv | awk -F '\t' -v allowed="$allowed" '
+    NR > 1 && $3 != "ok" && !($3 == "note" && $5 != "" && $5 ~ allowed) { print; found = 1 }
+    END { exit found || NR < 2 }'
 }
 
 # Debian's PgBouncer is older than doctor requires. Nothing else may keep --strict from passing.
@@ -188,8 +192,8 @@ remove_member() {
 production_members() {
   step 'growing to five members, and rotating all passwords'
   start_load "${dsn[pooled]}"
-  hold_sessions
   add_member node4
+  hold_sessions
   type_on node1 "$(printed production/security.md 'matriarch password rotate all')"
   note_passwords
   add_member node5
@@ -226,6 +230,7 @@ create_tables() {
 # start_load STRING...: sessions that stay open, and with each string a new login for each transaction.
 start_load() {
   local string
+  load_strings=("$@")
   rm -f "$work/enough"
   load_start=$(ask "$1" 'SELECT localtimestamp')
   run_load "$1" -c 4 -R 40 &
@@ -240,6 +245,7 @@ stop_load() {
   local load gap
   touch "$work/enough"
   for load in "${loads[@]}"; do wait "$load" || die "a client got an error: $(grep -m 20 -iE 'error|fatal|closed' "$logs/pgbench.log")"; done
+  loads=()
   gap=$(ask "${dsn[pooled]}" "SELECT max(gap) FROM (SELECT mtime - lag(mtime) OVER (ORDER BY mtime) AS gap FROM pgbench_history WHERE mtime > '$load_start') AS gaps")
   say "  ok: no client got an error; the longest gap between two transactions was $gap"
 }
@@ -338,9 +344,15 @@ run_step() {
 # check_production PACKAGE.deb
 check_production() {
   start_capture
-  set_up_production "$1" --secure
-  set_up_haproxy
-  run_production 4
+  set_up_production "$1"
+  expect 'doctor --strict passes, and has nothing to say about the new cluster' has_no_finding
+  expect 'the manual shows the printed string' grep -Fx -- "${dsn[direct]}" "$files/../../docs/getting-started/production.md"
+  expect_current_haproxy
+  connect_application "${dsn[direct]}"
+  start_writer
+  finish_tutorial
+  stop_writer
+  add_pgbouncer
   expect_current_haproxy
   note_generated_secrets
   create_tables "${dsn[direct]}"
@@ -351,5 +363,4 @@ check_production() {
   run_step failover
   expect_nothing_readable
   expect_no_secret_in_logs
-  expect_recorded_strings
 }

@@ -36,7 +36,7 @@ lay_out_as_red_hat() {
   mv "$top/usr/lib/postgresql/$major" "$top/usr/pgsql-$major"
   rm -rf "${top:?}"/{etc,usr/lib,var/lib,var/log}/postgresql "$units"/postgresql* "$units"-generators/postgresql* "$top"/etc/debian_version \
     "$top"/etc/systemd/system/*.wants/postgresql* "$top"/etc/init.d/{postgresql,pgbouncer} "$top"/usr/bin/{apt,apt-get} "$top"/usr/sbin/adduser
-  ln -sf "/usr/pgsql-$major/bin/psql" "$top/usr/bin/psql"
+  ln -sf "/usr/pgsql-$major/bin/"{psql,createuser,createdb} "$top/usr/bin/"
   echo 'd /run/postgresql 0755 postgres postgres' >"$top/usr/lib/tmpfiles.d/postgresql-common.conf"
   write_unit "$units/postgresql-$major.service" postgres Type=notify "Environment=PGDATA=$pgdata/" \
     "ExecStart=/usr/pgsql-$major/bin/postgres -D \${PGDATA}" KillMode=mixed Restart=on-failure

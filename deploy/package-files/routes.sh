@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by trial: the application's routes through HAProxy on the host "client", with the strings and the advice that matriarch prints.
 # shellcheck disable=SC2154
-readonly routes=(pooled direct read)
+routes=()
 declare -A dsn=()
 
 # as_app STRING PROGRAM ARGUMENT...: without privileges, and with no setting but the login.
@@ -13,7 +13,7 @@ ask() { as_app "$1" psql -XqAt -v ON_ERROR_STOP=1 -c "$2"; }
 says() { [[ $(ask "${dsn[$1]}" "$2" 2>>"$logs/client.log") == "$3" ]]; }
 
 await_routes() {
-  await 60 says pooled 'SELECT pg_is_in_recovery()' f
+  [[ $has_pgbouncer == no ]] || await 60 says pooled 'SELECT pg_is_in_recovery()' f
   await 60 says direct 'SELECT pg_is_in_recovery()' f
   await 60 says read 'SELECT pg_is_in_recovery()' t
 }
@@ -21,23 +21,18 @@ await_routes() {
 # Runs the manual's dsn command for each route. The strings are not printed again when the members change.
 read_strings() {
   local route command
+  routes=(direct read)
+  [[ $has_pgbouncer == no ]] || routes+=(pooled)
   command=$(printed getting-started/production.md 'matriarch dsn')
   for route in "${routes[@]}"; do
-    type_on node2 "${command/pooled/$route}"
-    dsn[$route]=$(in_home node2 "${command/pooled/$route}" 2>/dev/null)
+    type_on node2 "${command/direct/$route}"
+    dsn[$route]=$(in_home node2 "${command/direct/$route}" 2>/dev/null)
   done
   await_routes
 }
 
-expect_recorded_strings() {
-  local route
-  for route in "${routes[@]}"; do
-    expect "the manual shows the string of the $route route" grep -Fx -- "${dsn[$route]}" "$files/../../docs/getting-started/production.md"
-  done
-}
-
 set_up_haproxy() {
-  run_production 3
+  run_tutorial 3
   read_strings
 }
 
@@ -57,12 +52,22 @@ expect_current_haproxy() {
   expect 'HAProxy has the file that print-config prints' diff <(on node1 matriarch print-config haproxy) "$work/client/root/etc/haproxy/haproxy.cfg"
 }
 
+# reload_haproxy HOST COMMAND...: a reload ends the sessions, so the load pauses until the old process has exited.
+reload_haproxy() {
+  local line worker running=${#loads[@]}
+  worker=$(on client pgrep --newest -x haproxy)
+  ((running == 0)) || stop_load
+  for line in "${@:2}"; do type_on "$1" "$line"; done
+  await 60 on client test ! -e "/proc/$worker"
+  ((running == 0)) || start_load "${load_strings[@]}"
+}
+
 # update_haproxy HOST: types the commands that the last kept output advises.
 update_haproxy() {
-  local lines line
+  local lines
   kept_commands '[a-z].*HAPROXY_HOST' >"$work/advice"
   mapfile -t lines < <(sed "s/HAPROXY_HOST/${address[client]}/; s/ && /\n/g" "$work/advice")
-  for line in "${lines[@]}"; do type_on "$1" "$line"; done
+  reload_haproxy "$1" "${lines[@]}"
 }
 
 # PostgreSQL sees the address of the PgBouncer that a session uses.

@@ -13,34 +13,69 @@ page_commands() {
   ' "$files/../../docs/$1.md"
 }
 
-# The installation page has the first step for Red Hat systems.
-rpm_command() { sed -n "s/^\(dnf install .*postgresql\)[0-9]*\(-server .*\)/\1$major\2    # on each member/p" "$files/../../docs/getting-started/installation.md"; }
+# The installation page has the packages for Red Hat systems.
+rpm_command() { sed -n "s/^\(dnf install .*postgresql\)[0-9]*\(-server .*\)/\1$major\2/p" "$files/../../docs/getting-started/installation.md"; }
 
-# run_tutorial STEP
+# type_with_password HOST COMMAND: without a terminal, PostgreSQL's programs read the password from standard input.
+type_with_password() { answer=$app_password$'\n'$app_password type_on "$1" "setsid -w $2"; }
+
+# run_tutorial STEP [OPTIONS]: the options replace those of init.
 run_tutorial() {
-  local lines line host in_home=(env -C /root bash -c)
-  mapfile -t lines < <(page_commands getting-started/tutorial "$1")
+  local lines line host place
+  mapfile -t lines < <(page_commands getting-started/production "$1")
   ((${#lines[@]} > 0)) || die "the tutorial has no commands in step $1"
   for line in "${lines[@]}"; do
-    [[ $format == deb || $line != apt-get*.deb* ]] || line=$(rpm_command)
-    say "  \$ $line"
-    host=${line##*# on }
+    place=${line##*# on } line=${line%%  *}
+    host=$place
     # The leader is the one member that is certain to be running.
-    [[ $host != 'any member' ]] || host=$(leader) || die 'there is no leader'
-    if [[ $host == 'each member' ]]; then
-      on_each "${in_home[@]}" "$line"
-    elif [[ -z ${address[$host]:-} ]]; then
-      die "the tutorial names no host for: $line"
-    elif [[ $line == 'scp '* ]]; then
-      copy_between_hosts "$host" "${line%%  *}"
-    elif [[ $line == *' port=5000 '* ]]; then
-      # HAProxy needs its first health checks.
-      await 30 on "$host" "${in_home[@]}" "$line" 2>&1 | indent
-    else
-      on "$host" "${in_home[@]}" "$line" 2>&1 | indent
-    fi
+    [[ $place != @(any member|the leader) ]] || host=$(leader) || die 'there is no leader'
+    [[ $format == deb || $line != apt-get*.deb ]] || line=$(rpm_command)
+    [[ $format == deb ]] || line=${line/matriarch_\*.deb/matriarch-*.rpm}
+    [[ -z ${2:-} || $line != 'matriarch init '* ]] || line="${line%% --*} $2"
+    case $line in
+      scp* | *' | ssh '*) type_on "$host" "$line" ;;
+      psql* | *--pwprompt*) type_with_password "$host" "$line" ;;
+      *) type_on "$host" "$line    # on $place" ;;
+    esac
     tutorial_commands_run=$((tutorial_commands_run + 1))
   done
 }
 
-expect_whole_tutorial() { expect 'every command of the tutorial was run' same "$tutorial_commands_run" "$(page_commands getting-started/tutorial | wc -l)"; }
+# install_hosts PACKAGE [OPTIONS]: step 1.
+install_hosts() {
+  local name=matriarch_0_amd64.deb
+  [[ $format == deb ]] || name=matriarch-0.rpm
+  step "installing ${1##*/}"
+  cp "$1" "$work/client/root/root/$name"
+  run_tutorial 1 "${2:-}"
+}
+
+# Step 2.
+start_agents() {
+  step 'starting the members'
+  run_tutorial 2
+  await_healthy
+  read_password "$written"
+  cp "$written/ca.crt" "$work/client/root/root/"
+}
+
+# Steps 2 to 5.
+start_cluster() {
+  start_agents
+  run_tutorial 3
+  [[ ! -e $written/backup-key.conf ]] || await 180 has_backup
+  run_tutorial 4
+  run_tutorial 5
+  check_security 0
+}
+
+# Steps 6 to 8, while a client writes.
+finish_tutorial() {
+  step 'switching over'
+  run_tutorial 6
+  await_healthy
+  expect_no_lost_row
+  fail_over run_tutorial 7
+  run_tutorial 8
+  expect 'every command of the tutorial was run' same "$tutorial_commands_run" "$(page_commands getting-started/production | wc -l)"
+}

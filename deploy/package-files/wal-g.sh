@@ -17,7 +17,7 @@ has_failed_restore() { compgen -G "$work/node1/root$data.*.failed"; }
 restore_with_wal_g() {
   install_wal_g
   printed_block '  method: walg' | sed "$1" >"$work/node1/root/root/walg.yml"
-  type_on node1 "matriarch init restored $(addresses_of "${nodes[@]}" | tr , ' ') --secure"
+  type_on node1 "matriarch init restored $(addresses_of "${nodes[@]}" | tr , ' ')"
   as_printed node1 "sed -i '/^bootstrap:/r walg.yml' restored/node*/matriarch.yml"
   start_members restored
 }
@@ -28,10 +28,10 @@ procedure_wal_g() {
   new_members node1=10.0.0.1 node2=10.0.0.2 node3=10.0.0.3
   find "$work/backup" -mindepth 1 -delete
   install_wal_g
-  type_on node1 'matriarch init main 10.0.0.1 10.0.0.2 10.0.0.3 --secure'
+  type_on node1 'matriarch init main 10.0.0.1 10.0.0.2 10.0.0.3'
   start_members main
   await_healthy
-  type_on node1 'matriarch edit-config -p max_connections=200'
+  type_on node1 'matriarch edit-config -p max_connections=300'
   type_on node1 "$(printed production/wal-g.md 'matriarch edit-config -p archive_mode')"
   type_on node1 "$(printed production/wal-g.md 'matriarch edit-config -p .restore_command')"
   as_printed node1 'matriarch restart --rolling --pending'

@@ -169,7 +169,8 @@ public record HostChecks(
     if (watchdog.mode() != WatchdogSettings.Mode.REQUIRED
         && dynamic.synchronous().mode() != SyncMode.OFF
         && Files.notExists(device)) {
-      return Check.WATCHDOG.ok("there is no %s, which synchronous mode does not need".formatted(device));
+      return Check.WATCHDOG.ok(
+          "there is no %s, which synchronous mode does not need".formatted(device));
     }
     var problem =
         new Watchdog(watchdog)

@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.Distribution;
+import dev.matriarch.multijvm.cluster.Initialized;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.Router;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.util.Optional;
-import dev.matriarch.multijvm.cluster.Initialized;
-import dev.matriarch.multijvm.cluster.JvmNode;
-import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -47,7 +47,9 @@ class MixedVersionsTest {
     }
   }
 
-  /** The production guide of 0.6.0 set up PgBouncer for all databases, and recommended port 5002. */
+  /**
+   * The production guide of 0.6.0 set up PgBouncer for all databases, and recommended port 5002.
+   */
   @Test
   void aPooledClusterKeepsBothRoutesThroughARollingUpgrade() throws IOException, SQLException {
     var program = OlderProceduresTest.released("0.6.0");
@@ -103,7 +105,8 @@ class MixedVersionsTest {
     return new Place("127.0.0.1", 0, 0, port, clients)
         .connect(
             clients,
-            "user=app&socketTimeout=60&connectTimeout=60&prepareThreshold=0&sslmode=verify-full&sslrootcert=" + ca);
+            "user=app&socketTimeout=60&connectTimeout=60&prepareThreshold=0&sslmode=verify-full&sslrootcert="
+                + ca);
   }
 
   private static void writeInNewSessions(TestCluster cluster) throws SQLException {

@@ -259,7 +259,6 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
 
     %sThe members must reach each other on the ports 5432, 7400 and 8008.
     HAProxy must reach them on the ports 5432%s and 8008.
-    The members see only HAProxy's address, so close its ports 5000 to 5003 to other hosts with a firewall.
     %sA member folder's group can read its passwords.
     """
         .formatted(

@@ -230,8 +230,7 @@ public final class InitCommand implements Callable<Integer> {
          matriarch dsn --for libpq --route %s --dbname DATABASE
 
     The members must reach each other on the ports %d, 7400 and 8008.
-    HAProxy must reach them on the ports %d%s and 8008. They see only its address,
-    so close its ports 5000 to 5003 to other hosts with a firewall.
+    HAProxy must reach them on the ports %d%s and 8008.
     Clients may log in to PostgreSQL from %s.
     %sThe REST login is in each matriarch.yml.
     Keep %s private, and back it up: it is required to add members and to renew

@@ -22,7 +22,7 @@ class CertificatesTest {
   void certificatesAreRenewedAndRevokedAlsoForAMemberThatIsAway() {
     assumeTrue(Network.isPossible(), "network namespaces need root");
     try (var cluster = TestCluster.asShipped("certificates", Network.Family.IPV4)) {
-      Initialized.setUp(cluster, "--no-secure", "--tls", "--pgbouncer");
+      Initialized.setUp(cluster, "--no-secure", "--tls", "--pool=postgres");
       var poolers = PgBouncers.ofInit(cluster, Unpacked.path("pgbouncer", "newest").toString());
       cluster.startAll();
       var leader = cluster.awaitHealthy();

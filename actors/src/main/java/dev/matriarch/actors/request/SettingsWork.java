@@ -142,6 +142,7 @@ public record SettingsWork(
         new ArrayList<>(
             review.unusableAddresses(
                 hosts, host.map(it -> it.settings().listenAddresses()).orElse("*")));
+    review.unusablePools(hosts.size()).ifPresent(all::add);
     all.addAll(new VerificationChecks(host, known).refusals(review));
     EncryptionRules.of(known)
         .refusal(review.before().backup(), review.after().backup())

@@ -105,6 +105,12 @@ public record HostChecks(
                   Check.PGBOUNCER,
                   "PgBouncer",
                   () -> new PgBouncerChecks(settings, dynamic, members).run(it)));
+          findings.addAll(
+              new PoolChecks(
+                      settings.pgBouncer(),
+                      dynamic,
+                      (int) members.stream().filter(member -> !member.isWitness()).count())
+                  .run());
         });
     running.forEach(it -> findings.addAll(it.get()));
     return new HostReport(

@@ -21,6 +21,12 @@ final class LoginChecks {
   /** The server is starting or shutting down. */
   private static final String CANNOT_CONNECT_NOW = "57P03";
 
+  private static final String TOO_MANY_CONNECTIONS = "53300";
+
+  static final String SERVER_FULL =
+      "The server has no free connection. Find their users in pg_stat_activity, and reduce the"
+          + " applications' pools or raise max_connections.";
+
   private LoginChecks() {}
 
   private interface Login {
@@ -72,8 +78,10 @@ final class LoginChecks {
       }
       return LOGINS.error(
           "the %s role could not log in to %s: %s".formatted(role, server, e.getMessage()),
-          "Check postgresql.authentication.%s on this host, and pg_hba.conf of that server."
-              .formatted(role));
+          TOO_MANY_CONNECTIONS.equals(e.getSQLState())
+              ? SERVER_FULL
+              : "Check postgresql.authentication.%s on this host, and pg_hba.conf of that server."
+                  .formatted(role));
     }
   }
 

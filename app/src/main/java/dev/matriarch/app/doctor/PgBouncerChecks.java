@@ -45,6 +45,9 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
   private static final Pattern UNKNOWN_ROLE =
       Pattern.compile("authentication failed$|no such user|login rejected");
 
+  private static final Pattern SERVER_FULL =
+      Pattern.compile("remaining connection slots|too many clients");
+
   List<Finding> run(PostgresSettings postgres) {
     return settings.pgBouncer().sockets().stream()
         .flatMap(it -> check(postgres, it).stream())
@@ -68,6 +71,7 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
       var target = target(name, DatabasesFile.loadedTarget(console));
       findings.add(target);
       if (target.status() == Finding.Status.OK
+          && !settings.pgBouncer().databases().isEmpty()
           && members.stream().anyMatch(it -> it.leads() && it.state().equals("running"))) {
         findings.add(
             dynamic.security().pgbouncerHba() || AuthQuery.loaded(console).callsFunction()
@@ -153,9 +157,19 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
           : PGBOUNCER.found(
               reason(e).contains("pg_hba.conf") ? Finding.Status.WARNING : Finding.Status.ERROR,
               "%s could not %s: %s".formatted(name, task, reason(e)),
-              "Applications may be locked out. Check PgBouncer's log, and that pg_hba admits the"
-                  + " lookup role from this host.");
+              hint(reason(e), "that the database exists"));
     }
+  }
+
+  /** Before 1.22, PgBouncer does not pass on the server's reason. */
+  private static String hint(String reason, String suspects) {
+    if (SERVER_FULL.matcher(reason).find()) {
+      return LoginChecks.SERVER_FULL;
+    }
+    return reason.contains("pg_hba.conf")
+        ? "Applications may be locked out too. Let pg_hba admit this role from this host."
+        : "Applications may be locked out too. Check PgBouncer's log, %s, and that max_connections is not reached."
+            .formatted(suspects);
   }
 
   private String database() {
@@ -185,8 +199,7 @@ record PgBouncerChecks(AgentSettings settings, DynamicSettings dynamic, List<Mem
       return PGBOUNCER.found(
           NOT_ADMITTED.matcher(text).find() ? Finding.Status.WARNING : Finding.Status.ERROR,
           text,
-          "Applications may be locked out too. Check PgBouncer's log, the passwords in its"
-              + " auth_file, its auth_query, and pg_hba.conf of the primary.");
+          hint(reason(e), "the passwords in its auth_file, its auth_query"));
     }
   }
 

@@ -51,6 +51,8 @@ public final class EffectiveParameters {
     }
   }
 
+  private static final Shared MAX_CONNECTIONS = Shared.atLeast("max_connections", 100, 25);
+
   private static final List<Shared> SHARED =
       List.of(
           new Shared(
@@ -58,7 +60,7 @@ public final class EffectiveParameters {
               "replica",
               Set.of("hot_standby", "replica", "logical")::contains,
               "replica or logical"),
-          Shared.atLeast("max_connections", 100, 25),
+          MAX_CONNECTIONS,
           Shared.atLeast("max_wal_senders", 10, 3),
           new Shared(
               WAL_KEEP_SIZE, "128MB", text -> megabytes(text) >= SEGMENT_MB, "at least 16MB"),
@@ -130,6 +132,12 @@ public final class EffectiveParameters {
       values.put(MAX_LOCKS, Integer.toString(server.defaultLocks()));
     }
     return values;
+  }
+
+  /** The configured {@code max_connections}, which is equal on all members. */
+  static long maxConnections(DynamicSettings dynamic) {
+    return Quantity.integer(value(MAX_CONNECTIONS, dynamic.parameters(), new ArrayList<>()))
+        .orElseThrow();
   }
 
   /** A warning for each configured value that is not used, beginning with the key's path. */

@@ -7,9 +7,9 @@ import dev.matriarch.protocol.settings.RoutingSettings;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** The virtual IP addresses and the PgBouncer of one member: its file's, or else the cluster's. */
 public final class EffectiveRouting {
@@ -47,9 +47,9 @@ public final class EffectiveRouting {
             ? shared.poolerSockets().stream().map(it -> Path.of(it).normalize()).toList()
             : own.sockets();
     var databases =
-        Stream.of(own.databases(), shared.poolerDatabases())
+        Optional.of(own.databases())
             .filter(it -> !it.isEmpty() && !it.equals(ALL_DATABASES))
-            .findFirst()
+            .or(shared::poolerDatabases)
             .orElse(ALL_DATABASES);
     return sockets.isEmpty() ? PgBouncerSettings.NONE : new PgBouncerSettings(sockets, databases);
   }

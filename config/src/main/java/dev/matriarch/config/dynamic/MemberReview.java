@@ -40,6 +40,15 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
           .filter(BackupSettings::isEncrypted)
           .ifPresent(_ -> keys.add("backup.encrypt"));
     }
+    if (newerThan < 6) {
+      var routing = settings.routing();
+      if (routing.poolerDatabases().filter(Map::isEmpty).isPresent()) {
+        keys.add("pgbouncer.databases: none");
+      }
+      if (routing.poolPercent() > 0) {
+        keys.add("pgbouncer.pool_percent");
+      }
+    }
     return keys;
   }
 
@@ -50,7 +59,7 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
         .backup()
         .flatMap(BackupSettings::repository)
         .ifPresent(_ -> keys.add("backup.repository"));
-    if (!routing.poolerSockets().isEmpty() || !routing.poolerDatabases().isEmpty()) {
+    if (!routing.poolerSockets().isEmpty() || routing.poolerDatabases().isPresent()) {
       keys.add("pgbouncer");
     }
     if (!routing.virtualIps().isEmpty()) {
@@ -103,6 +112,32 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
       }
     }
     return problems;
+  }
+
+  /**
+   * Why the change would pool other databases than those that the operator has named, or more than
+   * fit into {@code max_connections}.
+   *
+   * @param servers the number of members with PostgreSQL
+   */
+  public Optional<String> unusablePools(int servers) {
+    if (before.routing().poolerDatabases().isPresent()
+        && after.routing().poolerDatabases().isEmpty()
+        && !after.routing().poolerSockets().isEmpty()) {
+      return Optional.of(
+          "without an entry in pgbouncer.databases, all databases would be pooled. Name them as in"
+              + " {app: \"\"}, or set it to none.");
+    }
+    return excess(after, servers)
+        .filter(_ -> excess(before, servers).isEmpty())
+        .map(it -> it + ". " + PoolBudget.ADVICE);
+  }
+
+  private static Optional<String> excess(DynamicSettings settings, int servers) {
+    var routing = settings.routing();
+    var processes = servers * Math.max(1, routing.poolerSockets().size());
+    return PoolBudget.of(settings, processes)
+        .flatMap(budget -> routing.poolerDatabases().flatMap(budget::excess));
   }
 
   /** Whether the change reaches another program than the agent. Pausing and resuming do not. */

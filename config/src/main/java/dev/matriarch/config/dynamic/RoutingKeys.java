@@ -1,6 +1,7 @@
 package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.settings.RoutingSettings;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -17,6 +18,12 @@ import java.util.regex.Pattern;
 
 /** Reads {@code virtual_ip} and {@code pgbouncer}. A member's file has the same keys and rules. */
 public final class RoutingKeys {
+  /** The value of {@code pgbouncer.databases} with which nothing is pooled. */
+  public static final String NO_DATABASES = "none";
+
+  /** The rest is for direct connections and the agents. */
+  private static final int POOL_PERCENT_MAX = 80;
+
   private static final Pattern SOCKET = Pattern.compile("[.]s[.]PGSQL[.][1-9][0-9]{0,4}");
   private static final Pattern OPTION =
       Pattern.compile("\\G\\s*(\\w+)\\s*=\\s*(?:'(?:[^']|'')*+'|[^\\s']+)(?=\\s|$)");
@@ -36,9 +43,29 @@ public final class RoutingKeys {
             "socket",
             "a path such as /var/run/postgresql/.s.PGSQL.6432, or a list of them",
             RoutingKeys::socket);
-    var databases = databases(section.object("databases"), warnings);
+    var databases = pooled(section, warnings);
+    int percent =
+        section
+            .read(
+                "pool_percent",
+                "0",
+                "a whole number from 0 to " + POOL_PERCENT_MAX,
+                it -> Quantity.integer(it).filter(n -> n >= 0 && n <= POOL_PERCENT_MAX))
+            .map(Math::toIntExact)
+            .orElse(0);
     section.finish(Map.of(), unused);
-    return new RoutingSettings(addresses, sockets, databases);
+    return new RoutingSettings(addresses, sockets, databases, percent);
+  }
+
+  /** A section without entries counts as unset, as it does for older agents. */
+  private static Optional<SortedMap<String, String>> pooled(
+      DynamicValues section, List<String> warnings) {
+    if (NO_DATABASES.equals(section.values().get("databases"))) {
+      section.known("databases", "section");
+      return Optional.of(Collections.emptySortedMap());
+    }
+    return Optional.of(databases(section.object("databases"), warnings))
+        .filter(it -> !it.isEmpty());
   }
 
   /** All items must be valid, and have different meanings. */
@@ -140,20 +167,21 @@ public final class RoutingKeys {
         .map("Remove %s. The agent sets host, port and connect_query."::formatted);
   }
 
+  /** The value of an option of an entry. As in PgBouncer, the last one applies. */
+  static Optional<String> option(String options, String name) {
+    return OPTION
+        .matcher(options)
+        .results()
+        .filter(it -> it.group(1).equals(name))
+        .map(it -> it.group().replaceFirst(".*?=", "").strip())
+        .map(it -> it.matches("'.*'") ? it.substring(1, it.length() - 1).replace("''", "'") : it)
+        .reduce((_, last) -> last);
+  }
+
   /** The server's database for each entry; for {@code *} only if it names one. */
   public static SortedMap<String, String> targets(SortedMap<String, String> databases) {
     var targets = new TreeMap<String, String>();
-    databases.forEach((name, options) ->
-        targets.put(
-            name,
-            OPTION
-                .matcher(options)
-                .results()
-                .filter(it -> it.group(1).equals("dbname"))
-                .map(it -> it.group().replaceFirst(".*?=", "").strip())
-                .map(it ->
-                    it.matches("'.*'") ? it.substring(1, it.length() - 1).replace("''", "'") : it)
-                .reduce(name, (_, last) -> last)));
+    databases.forEach((name, options) -> targets.put(name, option(options, "dbname").orElse(name)));
     targets.remove("*", "*");
     return targets;
   }

@@ -80,6 +80,8 @@ class SharedKeysTest {
         "virtual_ip: 127.0.0.1",
         "virtual_ip: ['fd00::1', 'fd00:0::1']",
         "pgbouncer: {socket: 6432}",
+        "pgbouncer: {pool_percent: 81}",
+        "pgbouncer: {databases: app}",
         "pgbouncer: {socket: /.s.PGSQL.99999}",
         "pgbouncer: {socket: \"/a\\nb/.s.PGSQL.1\"}",
         "pgbouncer: {databases: {a: host=b}}",
@@ -130,6 +132,56 @@ class SharedKeysTest {
       assertThat(adding.olderAgent("b", true, DynamicSettings.VERSION)).isEmpty();
       assertThat(MemberReview.of(on, Map.of()).olderAgent("b", false, 0)).isEmpty();
     }
+  }
+
+  @Test
+  void aStoredConfigurationWithoutDatabasesPoolsAllAndNoneIsItsOwnValue() throws IOException {
+    var socket = "pgbouncer: {socket: /.s.PGSQL.1%s}";
+
+    assertThat(pooled(socket.formatted(""))).containsOnlyKeys("*");
+    assertThat(pooled(socket.formatted(", databases: {}"))).containsOnlyKeys("*");
+    assertThat(pooled(socket.formatted(", databases: none"))).isEmpty();
+    assertThat(
+            MemberReview.of(
+                    yaml(socket.formatted("")),
+                    yaml(socket.formatted(", databases: none, pool_percent: 50")))
+                .olderAgent("b", true, 5)
+                .orElseThrow())
+        .startsWith("pgbouncer.databases: none, pgbouncer.pool_percent cannot");
+  }
+
+  private static Map<String, String> pooled(String dynamic) throws IOException {
+    var text = Files.readString(Path.of("src/test/resources/good/minimal.yml"));
+    var own = ((SettingsResult.Loaded) SettingsLoader.parse(text)).settings();
+    return EffectiveRouting.of(own, read(dynamic)).pgBouncer().databases();
+  }
+
+  @Test
+  void removingTheLastPooledDatabaseDoesNotPoolAll() {
+    var section = "pgbouncer: {socket: /run/.s.PGSQL.6432%s}";
+
+    assertThat(MemberReview.of(yaml(ALL), yaml(section.formatted(""))).unusablePools(3))
+        .hasValueSatisfying(it -> assertThat(it).contains("set it to none"));
+    for (var next : List.of(section.formatted(", databases: none"), "ttl: 30")) {
+      assertThat(MemberReview.of(yaml(ALL), yaml(next)).unusablePools(3)).isEmpty();
+    }
+  }
+
+  @Test
+  void theBudgetIsDividedAmongProcessesAndDatabases() {
+    var config =
+        "pgbouncer: {pool_percent: 50, databases: {a: max_db_connections=%d, b: '', c: ''}}";
+    var settings = read(config.formatted(6));
+    var databases = settings.routing().poolerDatabases().orElseThrow();
+    var budget = PoolBudget.of(settings, 3).orElseThrow();
+
+    assertThat(budget.applyTo(databases).values())
+        .containsExactly("max_db_connections=6", "max_db_connections=5", "max_db_connections=5");
+    assertThat(budget.within(80).applyTo(databases)).containsEntry("b", "max_db_connections=3");
+    assertThat(MemberReview.of(Map.of(), yaml(config.formatted(12))).unusablePools(3)).isEmpty();
+    assertThat(MemberReview.of(Map.of(), yaml(config.formatted(13))).unusablePools(3).orElseThrow())
+        .contains("need 51 connections", "allows 50");
+    assertThat(PoolBudget.of(read(ALL), 3)).isEmpty();
   }
 
   @Test

@@ -44,7 +44,7 @@ public final class PgBouncers {
     return poolers;
   }
 
-  /** With the files of {@code init --pgbouncer}. Call it before the agents start. */
+  /** With the files of {@code init --pool}. Call it before the agents start. */
   public static PgBouncers ofInit(TestCluster cluster, String program) {
     var poolers = new PgBouncers(cluster, program);
     for (var node : cluster.dataNodes()) {
@@ -57,7 +57,7 @@ public final class PgBouncers {
     return poolers;
   }
 
-  /** Writes the files of {@code init --pgbouncer}. */
+  /** Writes the files of {@code init --pool}. */
   public void install(JvmNode node) {
     ports.put(node, 6432);
     UncheckedFiles.write(

@@ -64,10 +64,10 @@ final class Hosts {
     cluster.nodes().forEach(this::provision);
     if (withEtcd) {
       var etcd = EtcdServers.start(List.of(ETCD_HOST), cluster.network()::join, cluster.folder());
-      Initialized.setUp(cluster, "--no-secure", "--pgbouncer", "--etcd", etcd.hosts());
+      Initialized.setUp(cluster, "--no-secure", "--pool=postgres", "--etcd", etcd.hosts());
       cluster.expectEtcd();
     } else {
-      Initialized.setUp(cluster, "--no-secure", "--pgbouncer");
+      Initialized.setUp(cluster, "--no-secure", "--pool=postgres");
     }
     poolers = PgBouncers.ofInit(cluster, Unpacked.path("pgbouncer", "newest").toString());
     for (var node : cluster.nodes()) {

@@ -18,7 +18,7 @@ record SharedSettings(Life life) {
     var before = life.matriarch("show-config");
     var line = "host all all 198.51.100.0/24 scram-sha-256";
     replace(before.replaceFirst("(?m)^( *- )local all all peer$", "$0\n$1" + line));
-    set("pgbouncer.databases.*=pool_size=17");
+    set("pgbouncer.databases.postgres=pool_size=17");
     onAll(
         "the new rule",
         it ->

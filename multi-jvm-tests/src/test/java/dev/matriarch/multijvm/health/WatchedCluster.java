@@ -44,7 +44,7 @@ record WatchedCluster(
   static WatchedCluster start(TestCluster cluster) {
     var disks = new HashMap<JvmNode, SmallDisk>();
     cluster.nodes().forEach(it -> disks.put(it, SmallDisk.onlyVolume(cluster, it, "2500M")));
-    Initialized.setUp(cluster, "--no-secure", "--pgbouncer");
+    Initialized.setUp(cluster, "--no-secure", "--pool=app", "--pool=other");
     var poolers = PgBouncers.ofInit(cluster, "pgbouncer");
     var repository = SweptRepository.of(cluster, "newest");
     var service = cluster.folder().resolve("service");

@@ -23,7 +23,7 @@ class PasswordRotationTest {
   @Test
   void clientsAndFailoverSurviveAnAbsentMemberALaggingOneAndALostChange() throws SQLException {
     try (var cluster = TestCluster.asShipped("rotation", Network.Family.IPV4)) {
-      Initialized.setUp(cluster, "--no-secure", "--pgbouncer");
+      Initialized.setUp(cluster, "--no-secure", "--pool=postgres");
       var poolers = PgBouncers.ofInit(cluster, "pgbouncer");
       cluster.nodes().forEach(it -> it.edit("all all peer", "all all scram-sha-256"));
       cluster.startAll();

@@ -68,7 +68,7 @@ public record DynamicSettings(
     long prewarmRate) {
 
   /** Rises with keys and messages that an older agent would ignore. Each agent reports it. */
-  public static final int VERSION = 5;
+  public static final int VERSION = 6;
 
   public DynamicSettings with(SlotSettings other) {
     return new DynamicSettings(

@@ -116,7 +116,8 @@ public final class DrivenNode {
             new RoutingSettings(
                 Stream.ofNullable(config.get("virtual_ip")).map(String::valueOf).toList(),
                 List.of(),
-                new TreeMap<>()))
+                Optional.empty(),
+                0))
         .prewarmRate(config.containsKey("prewarm") ? 1 << 20 : 0)
         .build();
   }

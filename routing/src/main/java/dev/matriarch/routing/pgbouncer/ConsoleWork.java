@@ -33,7 +33,6 @@ final class ConsoleWork implements AutoCloseable {
   private static final Duration POSTPONED_MAX = Duration.ofSeconds(5);
 
   private static final Duration REPEAT_MAX = Duration.ofMinutes(1);
-  private static final String POOL_SIZE = "default_pool_size";
 
   private final PostgresHost host;
   private final Path socket;
@@ -361,7 +360,7 @@ final class ConsoleWork implements AutoCloseable {
     if (console().ask("PAUSE pgbouncer").failedWith(OperatorHolds.PAUSED_ALREADY)) {
       return new PoolerResult.PausedByOperator();
     }
-    var commands = List.of("RESUME", PendingUndo.restoring(console(), POOL_SIZE));
+    var commands = List.of("RESUME", PendingUndo.restoring(console(), LoginFiles.POOL_SIZE));
     undo.record(new HoldFile.Content(hold, deadline, commands));
     return new PoolerResult.Done();
   }
@@ -372,7 +371,7 @@ final class ConsoleWork implements AutoCloseable {
    */
   private PoolerResult pause() throws IOException {
     if (!isPausing) {
-      var _ = console().run("SET %s = 1".formatted(POOL_SIZE));
+      var _ = console().run("SET %s = 1".formatted(LoginFiles.POOL_SIZE));
       if (countLogins() > 0) {
         LockSupport.parkNanos(PoolerRules.COUNT_EVERY.toNanos());
         return new PoolerResult.Pending();

@@ -57,6 +57,10 @@ final class DatabaseList {
       chosen = new TreeMap<>(wanted);
       chosen.keySet().removeAll(rejected.keySet());
       chosen.putAll(kept);
+      // A running PgBouncer never forgets "*": without a new line it keeps the previous target.
+      if (previous.containsKey("*")) {
+        chosen.putIfAbsent("*", DatabasesFile.NOT_POOLED);
+      }
       tried = Optional.of(wanted);
       report(rejected.values().stream().reduce((one, other) -> one + "; " + other));
     }

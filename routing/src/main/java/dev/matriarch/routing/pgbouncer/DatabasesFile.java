@@ -21,6 +21,9 @@ public record DatabasesFile(Path path) {
   /** The entry from which the target is read back; {@code *} is not listed until it is used. */
   private static final String PROBE = "matriarch";
 
+  /** The options of an entry that must serve no client. */
+  static final String NOT_POOLED = "dbname=matriarch_not_pooled";
+
   /**
    * Otherwise a PgBouncer whose agent is down would serve a former primary's stale rows. It also
    * runs as {@code auth_user}, in databases whose owners can set {@code search_path}.
@@ -105,7 +108,7 @@ public record DatabasesFile(Path path) {
     var onConnect =
         REFUSE_STANDBY + logins.caller().map(it -> "; " + LookupFunction.awaitedBy(it)).orElse("");
     var entries = new TreeMap<>(databases);
-    entries.putIfAbsent(PROBE, databases.getOrDefault("*", ""));
+    entries.putIfAbsent(PROBE, databases.getOrDefault("*", NOT_POOLED));
     var text = new StringBuilder();
     if (!logins.text().isEmpty()) {
       text.append("; Checksum of the login settings: %08x\n".formatted(logins.text().hashCode()));

@@ -6,6 +6,7 @@ import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.EffectiveHba;
 import dev.matriarch.postgres.conf.PoolerHba;
 import dev.matriarch.postgres.file.AtomicWriter;
@@ -31,10 +32,14 @@ import java.util.zip.CRC32;
 
 /**
  * The files in the agent's directory that tell PgBouncer how to authenticate clients and the
- * primary. The settings also carry the {@link StatementIsolation} and TCP keepalives.
+ * primary. The settings also carry the {@link StatementIsolation}, the pool size and TCP
+ * keepalives.
  */
 public record LoginFiles(Path directory) {
   private static final String HEAD = "Written by Matriarch. Do not edit.";
+
+  static final String POOL_SIZE = "default_pool_size";
+  private static final long DEFAULT_POOL_SIZE = 20;
 
   /**
    * They end a query on a dead host after 15 s, also if the target stays the same; the kernel's
@@ -78,9 +83,10 @@ public record LoginFiles(Path directory) {
           .filter(_ -> text.contains(LookupFunction.QUERY));
     }
 
-    /** The keys that have another value in {@code SHOW CONFIG}. */
+    /** The keys that have another value in {@code SHOW CONFIG}. A pause lowers the pool size. */
     public List<String> notLoaded(Map<String, String> config) {
       return values().entrySet().stream()
+          .filter(it -> !it.getKey().equals(POOL_SIZE))
           .filter(it -> !it.getValue().equals(config.get(it.getKey())))
           .map(Map.Entry::getKey)
           .sorted()
@@ -104,6 +110,7 @@ public record LoginFiles(Path directory) {
    *
    * @param hasFunction whether the leader provides the lookup function. Once it is in use, it stays
    *     so
+   * @param poolSize the largest {@code default_pool_size} that the budget allows
    */
   List<PoolerHba.Gap> write(
       AgentSettings agent,
@@ -111,6 +118,7 @@ public record LoginFiles(Path directory) {
       boolean hasFunction,
       OperatorFile own,
       StatementIsolation isolation,
+      Optional<Long> poolSize,
       OsUser user)
       throws IOException {
     var values = tls(agent, dynamic, own);
@@ -120,6 +128,9 @@ public record LoginFiles(Path directory) {
         values.put(key, value);
       }
     });
+    poolSize
+        .filter(it -> it < Quantity.integer(own.get(POOL_SIZE)).orElse(DEFAULT_POOL_SIZE))
+        .ifPresent(it -> values.put(POOL_SIZE, it.toString()));
     var gaps = List.<PoolerHba.Gap>of();
     if (dynamic.security().pgbouncerHba()) {
       gaps = writeHba(new EffectiveHba(agent, dynamic), user);

@@ -1,6 +1,8 @@
 package dev.matriarch.routing.pgbouncer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.dynamic.PoolBudget;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
@@ -34,9 +36,9 @@ public final class LoginUpkeep {
   private static final String SUBJECT = "pgbouncer logins";
 
   /** What the files depend on besides the member's own settings. */
-  record Cluster(DynamicSettings dynamic, boolean hasFunction) {
+  record Cluster(DynamicSettings dynamic, boolean hasFunction, Optional<PoolBudget> budget) {
     /** Empty without a leader: the agent may not know the dynamic configuration yet. */
-    static Optional<Cluster> of(NodeState node) {
+    static Optional<Cluster> of(NodeState node, Optional<PoolBudget> budget) {
       var leader = node.leaderStatus();
       if (node.record().isEmpty() || (leader.isEmpty() && !node.holdsLease())) {
         return Optional.empty();
@@ -49,7 +51,8 @@ public final class LoginUpkeep {
                       CatalogAccess.isOlder(it)
                           || it.problems().orElse(List.of()).stream()
                               .anyMatch(text -> text.startsWith(LookupFunction.FAILURE)))
-                  .isEmpty()));
+                  .isEmpty(),
+              budget));
     }
   }
 
@@ -125,6 +128,8 @@ public final class LoginUpkeep {
             instanceof PostgresInstallation.Search.Found(var tools))) {
       return;
     }
+    var databases =
+        EffectiveRouting.of(host.agent(), known.get().dynamic()).pgBouncer().databases();
     try {
       var gaps =
           LoginFiles.of(host.agent())
@@ -134,6 +139,7 @@ public final class LoginUpkeep {
                   known.get().hasFunction(),
                   own.get().file(),
                   own.get().isolation(),
+                  known.get().budget().map(it -> it.poolSize(databases)),
                   tools.user());
       var before = logged;
       gaps.stream().filter(it -> !before.contains(it)).forEach(it -> LOG.warn("{}", it.text()));

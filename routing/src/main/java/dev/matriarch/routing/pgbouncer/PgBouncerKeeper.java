@@ -1,7 +1,9 @@
 package dev.matriarch.routing.pgbouncer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.matriarch.config.dynamic.PoolBudget;
 import dev.matriarch.config.settings.PgBouncerSettings;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -69,7 +72,9 @@ public final class PgBouncerKeeper implements AutoCloseable {
     this.host = host;
     this.inbox = inbox;
     this.problems = problems;
-    logins = new LoginUpkeep(host, problems, () -> latest.flatMap(LoginUpkeep.Cluster::of));
+    logins =
+        new LoginUpkeep(
+            host, problems, () -> latest.flatMap(it -> LoginUpkeep.Cluster.of(it, budget(it))));
     admission =
         new RepeatedCheck("check that the primary admits PgBouncer", ADMISSION_EVERY, problems);
     configure(host.agent().pgBouncer());
@@ -86,7 +91,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
     threads.clear();
     reports.clear();
     logins.forgetAll();
-    var databases = new DatabaseList(host, problems, () -> settings.databases());
+    var databases = new DatabaseList(host, problems, this::limitedDatabases);
     databases.withdraw();
     before.forEach(it -> problems.report("pgbouncer " + it, Optional.empty()));
     if (wanted.sockets().isEmpty()) {
@@ -103,6 +108,21 @@ public final class PgBouncerKeeper implements AutoCloseable {
           RepeatedCheck.loop(
               "control PgBouncer at " + socket, problems, () -> run(index, socket, databases)));
     }
+  }
+
+  private SortedMap<String, String> limitedDatabases() {
+    var databases = settings.databases();
+    return latest.flatMap(this::budget).map(it -> it.applyTo(databases)).orElse(databases);
+  }
+
+  private Optional<PoolBudget> budget(NodeState node) {
+    var running =
+        PoolerView.runningMaxConnections(node)
+            .flatMap(it -> Quantity.integer(it).stream())
+            .reduce(Long.MAX_VALUE, Math::min);
+    return PoolBudget.of(
+            node.dynamic(), PoolerView.poolingMembers(node) * settings.sockets().size())
+        .map(it -> it.within(running));
   }
 
   /** Called after each step of the node machine. */

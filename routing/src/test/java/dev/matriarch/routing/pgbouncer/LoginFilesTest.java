@@ -11,6 +11,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,7 @@ class LoginFilesTest {
             true,
             new OperatorFile(Map.of(), true, false, Set.of()),
             StatementIsolation.NONE,
+            Optional.empty(),
             found.tools().user());
     return files.written();
   }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.dynamic.PoolBudget;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.TestHost;
@@ -56,6 +58,12 @@ public final class PooledServer implements AutoCloseable {
 
   public PooledServer(String version, List<String> hba, UnaryOperator<String> edit)
       throws Exception {
+    this(version, hba, edit, "{'*': '', alias: dbname=closed}");
+  }
+
+  /** With these entries in the member's own file. */
+  PooledServer(String version, List<String> hba, UnaryOperator<String> edit, String databases)
+      throws Exception {
     PgFixture.own(root);
     certify("member", "127.0.0.1");
     Files.copy(root.resolve("member.crt"), root.resolve("ca.crt"));
@@ -68,9 +76,9 @@ public final class PooledServer implements AutoCloseable {
             """
                 pgbouncer: {username: "look'up", password: secret}
               pg_hba: ['%s']
-            pgbouncer: {socket: %s, databases: {'*': '', alias: dbname=closed}}
+            pgbouncer: {socket: %s, databases: %s}
             """
-                .formatted(String.join("', '", hba), socket));
+                .formatted(String.join("', '", hba), socket, databases));
     dynamic = host.dynamic();
     target = host.endpoint();
     assertThat(host.postgres.initialise(dynamic, () -> HostClock.bootMillis() + 3_600_000, _ -> {}))
@@ -87,14 +95,22 @@ public final class PooledServer implements AutoCloseable {
     var postgres = new PostgresHost(() -> agent, host.postgres.resources());
     logins =
         new LoginUpkeep(
-            postgres, new Problems(), () -> Optional.of(new LoginUpkeep.Cluster(dynamic, true)));
+            postgres,
+            new Problems(),
+            () -> Optional.of(new LoginUpkeep.Cluster(dynamic, true, budget())));
     work =
         new ConsoleWork(
             postgres,
             socket,
             new HoldFile(root.resolve("hold"), Path.of("/bin/true")),
             logins,
-            new DatabaseList(postgres, new Problems(), () -> agent.pgBouncer().databases()));
+            new DatabaseList(
+                postgres,
+                new Problems(),
+                () -> {
+                  var named = EffectiveRouting.of(agent, dynamic).pgBouncer().databases();
+                  return budget().map(it -> it.applyTo(named)).orElse(named);
+                }));
     var _ = work.perform(new PoolerAction.Route(Optional.empty()));
     Files.writeString(
         root.resolve("userlist.txt"), "\"look'up\" \"secret\"\n\"monitor\" \"secret\"\n");
@@ -111,6 +127,10 @@ public final class PooledServer implements AutoCloseable {
     TestHost.eventually("PgBouncer listens", () -> Files.exists(socket));
     round();
     var _ = timer.scheduleWithFixedDelay(this::round, 200, 200, TimeUnit.MILLISECONDS);
+  }
+
+  private Optional<PoolBudget> budget() {
+    return PoolBudget.of(dynamic, 1);
   }
 
   /** Writes a self-signed certificate and its key. */

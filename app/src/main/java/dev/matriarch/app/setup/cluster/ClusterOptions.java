@@ -11,6 +11,7 @@ import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.protocol.settings.Security;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,9 +65,17 @@ public final class ClusterOptions {
   @Option(
       names = "--pgbouncer",
       description =
-          "Also configure a PgBouncer on each member, so that clients wait during a switchover"
-              + " instead of failing.")
+          "Also configure a PgBouncer on each member. It serves only the databases of --pool, and"
+              + " those that you name later.")
   private boolean withPgBouncer;
+
+  @Option(
+      names = "--pool",
+      paramLabel = "DATABASE",
+      description =
+          "Serve this database through PgBouncer too; may be repeated. Implies --pgbouncer. Only"
+              + " for applications that keep no session state.")
+  private List<String> pooled = new ArrayList<>();
 
   @Option(
       names = "--virtual-ip",
@@ -120,6 +129,7 @@ public final class ClusterOptions {
   private Optional<String> existingStanza = Optional.empty();
 
   private boolean isCopy;
+  private RoutingSettings carriedRouting = RoutingSettings.NONE;
 
   /**
    * Applies the default of {@code --secure}.
@@ -141,6 +151,7 @@ public final class ClusterOptions {
   /** Turns on what a recovered cluster has used. A copy only reads the repository. */
   public void inherit(DynamicSettings carried, boolean usedTls, boolean asCopy) {
     withTls |= usedTls;
+    carriedRouting = carried.routing();
     withPgBouncer |= !carried.routing().poolerSockets().isEmpty();
     secure |= carried.security().equals(new Security(true, true, true));
     if (secure && declinesSecure) {
@@ -167,7 +178,7 @@ public final class ClusterOptions {
   }
 
   public boolean withPgBouncer() {
-    return withPgBouncer;
+    return withPgBouncer || !pooled.isEmpty();
   }
 
   public boolean withTls() {
@@ -226,9 +237,7 @@ public final class ClusterOptions {
     if (!virtualIps.isEmpty()) {
       config.put("virtual_ip", virtualIps);
     }
-    if (withPgBouncer) {
-      config.put("pgbouncer", Map.of("socket", NewPgBouncer.SOCKET));
-    }
+    config.put("pgbouncer", NewPgBouncer.dynamic(withPgBouncer(), pooled, carriedRouting));
     repository
         .filter(_ -> archives())
         .ifPresent(it -> config.put("backup", backup(existingStanza.orElse(scope), it)));
@@ -259,6 +268,7 @@ public final class ClusterOptions {
       throw new CliFailure(
           String.join("\n", problems)
               .replace("virtual_ip", "--virtual-ip")
+              .replace("pgbouncer.databases.", "--pool ")
               .replace("backup.repository", "--backup")
               .replace("backup.stanza", "--stanza")
               .replace("backup.s3_", "--s3-"));

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Where the data of a new cluster comes from, and the configuration that comes with it. The maps
@@ -20,9 +21,19 @@ public interface DataOrigin {
    * sized.
    */
   record Empty(int membersPerHost) implements DataOrigin {
+    /** Applications without a pooler need more than 100. Unused ones cost little memory. */
+    private static final int MAX_CONNECTIONS = 200;
+
     @Override
     public Map<String, ?> dynamic(List<String> hba) {
-      return Map.of("postgresql", Map.of("host_percent", percent()));
+      return Map.of(
+          "postgresql",
+          new TreeMap<>(
+              Map.of(
+                  "host_percent",
+                  percent(),
+                  "parameters",
+                  Map.of("max_connections", MAX_CONNECTIONS))));
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
@@ -90,6 +91,11 @@ public final class NewCluster {
       merged = MergePatch.apply(merged, layer);
     }
     dynamic = merged;
+    MemberReview.of(Map.of(), dynamic)
+        .unusablePools(members.size() - witnesses)
+        .ifPresent(it -> {
+          throw new CliFailure("--pool: " + it);
+        });
   }
 
   public DataOrigin origin() {

@@ -3,14 +3,17 @@ package dev.matriarch.app.setup.cluster;
 import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.folder.PrivateFiles;
+import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.password.LookupLogins;
+import dev.matriarch.protocol.settings.RoutingSettings;
 import dev.matriarch.routing.pgbouncer.LoginFiles;
 import dev.matriarch.routing.pgbouncer.OperatorFile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -23,9 +26,34 @@ public final class NewPgBouncer {
   public static final String USERS = "userlist.txt";
   public static final String NO_USERS =
       "; The agent provides the lookup role's password. Add only users of your own.\n";
-  static final String SOCKET = "/var/run/postgresql/.s.PGSQL.6432";
+  private static final String SOCKET = "/var/run/postgresql/.s.PGSQL.6432";
+  private static final int POOL_PERCENT = 50;
 
   private NewPgBouncer() {}
+
+  /**
+   * The section {@code pgbouncer}. A cluster without PgBouncer has it too, so that one added later
+   * pools nothing unasked.
+   *
+   * @param carried of a recovered cluster, which keeps the pools that it had
+   */
+  static Map<String, Object> dynamic(boolean isUsed, List<String> pooled, RoutingSettings carried) {
+    var section = new TreeMap<String, Object>();
+    if (isUsed) {
+      section.put("socket", SOCKET);
+    }
+    if (carried.poolerSockets().isEmpty() && carried.poolerDatabases().isEmpty()) {
+      section.put("databases", RoutingKeys.NO_DATABASES);
+      section.put("pool_percent", POOL_PERCENT);
+    }
+    if (!pooled.isEmpty()) {
+      var databases = new TreeMap<String, String>();
+      pooled.forEach(it -> databases.put(it, ""));
+      carried.poolerDatabases().ifPresent(databases::putAll);
+      section.put("databases", databases);
+    }
+    return section;
+  }
 
   static void put(NewCluster cluster, MemberFolder folder, PrivateFiles files) {
     files

@@ -5,10 +5,14 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerGoal;
 import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -53,6 +57,30 @@ public final class PoolerView {
                 .flatMap(MemberStatus::postgres);
     var hold = node.holdsLease() ? node.publishedHold() : leader.flatMap(MemberStatus::hold);
     return new PoolerGoal(primary, hold, node.stop().asked() && !hasOtherCandidate(node));
+  }
+
+  /**
+   * The members that may have pools on the primary. One that is unreachable counts, because its
+   * PgBouncer may keep running.
+   */
+  public static int poolingMembers(NodeState node) {
+    var members = new HashSet<>(node.members().addresses().keySet());
+    members.add(node.self());
+    members.addAll(
+        node.record()
+            .filter(ClusterRecord::hasVoters)
+            .map(ClusterRecord::voterNodes)
+            .orElse(node.member().configured()));
+    members.removeAll(node.members().witnesses());
+    return members.size();
+  }
+
+  /** The {@code max_connections} of members that have not restarted since it was changed. */
+  public static Stream<String> runningMaxConnections(NodeState node) {
+    return node.members().all().values().stream()
+        .flatMap(it -> it.pendingParameters().orElse(List.of()).stream())
+        .filter(it -> it.name().equals("max_connections"))
+        .map(PendingParameter::oldValue);
   }
 
   /** False when the whole cluster is being shut down, or is down already. */

@@ -140,6 +140,16 @@ final class DsnDriversTest {
   }
 
   @Test
+  void noDriverWritesOnAPrimaryWithTheReadString() throws IOException {
+    var strings = printAll("", "--route=read", "--sslrootcert=" + server().ca);
+    strings.put("psycopg-in-sqlalchemy", strings.get("psycopg"));
+
+    assertThat(firstErrors(strings, server().port))
+        .containsOnlyKeys(strings.keySet())
+        .allSatisfy((_, error) -> assertThat(error).contains("INSERT in a read-only transaction"));
+  }
+
+  @Test
   void theServersCertificateDecidesWhichHostIsVerified() throws IOException {
     assertThat(print("url", "", "--route=direct", "--host=192.0.2.1")).contains("verify-full");
     assertThat(print("url", "", "--route=virtual-ip", "--host=192.0.2.9")).contains("verify-ca");
@@ -193,7 +203,7 @@ final class DsnDriversTest {
           {"name": "db1", "role": "leader", "state": "running", "host": "127.0.0.1", "port": %d%s}]}\
         """
             .formatted(server().port, status);
-    try (var agent = RecordedAgent.start(Map.of("/cluster", cluster))) {
+    try (var agent = RecordedAgent.start(Map.of("/cluster", cluster, "/config", "{}"))) {
       var words = new ArrayList<>(List.of("dsn", "--url", agent.url(), "--for", form));
       words.addAll(List.of(options));
       var invoked = Invoked.run(words.toArray(String[]::new));
@@ -212,7 +222,7 @@ final class DsnDriversTest {
     var processes = new LinkedHashMap<String, Process>();
     try {
       for (var entry : strings.entrySet()) {
-        var string = entry.getValue().replaceFirst("500[02]", Integer.toString(port));
+        var string = entry.getValue().replaceFirst("500[023]", Integer.toString(port));
         processes.put(entry.getKey(), startApplication(entry.getKey(), string));
       }
       var errors = new HashMap<String, String>();

@@ -55,11 +55,11 @@ final class DsnTest {
           """)
   void theReleasedHostListsStayAndNameTheRecommendedRoute(String options, String printed)
       throws IOException {
-    var invoked = dsn(CLUSTER, ROUTES, options);
+    var invoked = dsn(CLUSTER, ROUTES, options + " --route host-list");
 
     assertThat(invoked.out()).isEqualTo(printed + "\n");
     assertThat(invoked.err())
-        .contains(options.contains("replica") ? "--route read is" : "--route pooled is");
+        .contains(options.contains("replica") ? "--route read is" : "--route direct is");
   }
 
   @ParameterizedTest
@@ -67,16 +67,17 @@ final class DsnTest {
       delimiter = '|',
       textBlock =
           """
-          --for jdbc -m db2 | --for and --member cannot be used together
-          --for jdbc -r standby_leader | Use --role any.
-          --for jdbc --pgbouncer 6432 -r replica | every PgBouncer routes to the primary
-          --for jdbc --pgbouncer 0 | must be a port from 1 to 65535
+          --for jdbc -m db2 --route host-list | --for and --member cannot be used together
+          --for jdbc -r standby_leader --route host-list | Use --role any.
+          --for jdbc --pgbouncer 6432 -r replica --route host-list | every PgBouncer routes to the primary
+          --for jdbc --pgbouncer 0 --route host-list | must be a port from 1 to 65535
           --pgbouncer 6432 | require --for
           --route pooled | require --for
-          --for url --host lb | --host requires --route
+          --for url | --for requires --route
+          --for url --route host-list --host lb | --host and --route host-list cannot
           --for url --route direct --host lb:5000 | without a port
           --for url --route direct --host a,b | one host name
-          --for url --route direct --pgbouncer 6432 | --route and --pgbouncer cannot
+          --for url --route direct --pgbouncer 6432 | --pgbouncer requires --route host-list
           --for url --route direct -r replica | --route read leads to the standbys
           --for url --route direct --user= | --user must not be empty
           --for url --route direct --dbname a\uFFFDb | Set LC_ALL=C.UTF-8
@@ -86,11 +87,11 @@ final class DsnTest {
           --for django --route direct | Use --dbname
           --for node-postgres --route direct --dbname a#b | set PGDATABASE
           --for node-postgres --route direct --dbname a/../b | set PGDATABASE
-          --for node-postgres | matriarch dsn --for node-postgres --route direct
-          --for asyncpg --pgbouncer 6432 | asyncpg cannot use a host list
-          --for psycopg | psycopg cannot use a host list
-          --for pgx -r replica | matriarch dsn --for pgx --route read
-          --for pgx4 | pgx4 cannot use a host list
+          --for node-postgres --route host-list | matriarch dsn --for node-postgres --route direct
+          --for asyncpg --pgbouncer 6432 --route host-list | asyncpg cannot use a host list
+          --for psycopg --route host-list | psycopg cannot use a host list
+          --for pgx -r replica --route host-list | matriarch dsn --for pgx --route read
+          --for pgx4 --route host-list | pgx4 cannot use a host list
           """)
   void invalidOptionsAreRefusedWithAdvice(String options, String message) throws IOException {
     var invoked = dsn(CLUSTER, "{}", options);
@@ -107,7 +108,7 @@ final class DsnTest {
           """
           libpq --route pooled | host=127.0.0.1 port=5002 dbname=shop user=app
           url --route direct --host [fd00::9] | postgresql://app@[fd00::9]:5000/shop
-          jdbc --route read --host lb | jdbc:postgresql://lb:5003/shop?user=app
+          jdbc --route read --host lb | jdbc:postgresql://lb:5003/shop?user=app&options=-c%20default_transaction_read_only%3Don
           jdbc --route pooled | jdbc:postgresql://127.0.0.1:5002/shop?user=app&prepareThreshold=0
           jdbc --route virtual-ip | jdbc:postgresql://10.0.0.100:5432/shop?user=app&connectTimeout=2&socketTimeout=30
           psycopg --route pooled | {"host": "127.0.0.1", "port": "5002", "dbname": "shop", "user": "app", "prepare_threshold": null}
@@ -159,8 +160,29 @@ final class DsnTest {
     var options = "--dbname shop --for " + driver;
 
     assertThat(dsn(CLUSTER, ROUTES, options + " --route pooled").err()).contains(setting);
-    assertThat(dsn(CLUSTER, ROUTES, options + " --pgbouncer 6432").err()).contains(setting);
+    assertThat(dsn(CLUSTER, ROUTES, options + " --route host-list --pgbouncer 6432").err()).contains(setting);
     assertThat(dsn(CLUSTER, ROUTES, options + " --route direct").err()).doesNotContain(setting);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {"shop": ""} | --dbname shop --user blog | :5002/shop
+          {"shop": ""} | --user shop | shop@127.0.0.1:5002
+          {"*": ""} | --dbname blog | :5002/blog
+          {"shop": ""} | --dbname blog --user shop | "blog" is not in pgbouncer.databases
+          {"shop": ""} | --host lb | requires --dbname
+          "none" | --dbname shop | "shop" is not in pgbouncer.databases
+          """)
+  void thePooledRouteHasOnlyTheNamedDatabases(String databases, String options, String text)
+      throws IOException {
+    var configuration = ROUTES.replace("\"socket\"", "\"databases\": %s, \"socket\"".formatted(databases));
+    var invoked = dsn(CLUSTER, configuration, "--for url --route pooled " + options);
+
+    assertThat(invoked.out() + invoked.err()).contains(text);
+    assertThat(invoked.out().isEmpty()).isEqualTo(!text.contains("5002"));
   }
 
   private static String pgBouncer(boolean keepsStatements) {
@@ -199,7 +221,7 @@ final class DsnTest {
           .contains("is a standby cluster", "--route read");
     }
     assertThat(dsn(cluster, ROUTES, "--for url --route read").out())
-        .isEqualTo("postgresql://127.0.0.1:5003\n");
+        .isEqualTo("postgresql://127.0.0.1:5003?options=-c%20default_transaction_read_only%3Don\n");
   }
 
   @Test
@@ -213,7 +235,7 @@ final class DsnTest {
           {"name": "witness1", "state": "not heard", "api_url": "http://AGENT"}]}\
         """;
     try (var agent = RecordedAgent.start(Map.of("/cluster", cluster))) {
-      var jdbc = run(agent, "dsn", "--for", "jdbc");
+      var jdbc = run(agent, "dsn", "--for", "jdbc", "--route=host-list");
 
       assertThat(jdbc.out().lines())
           .containsExactly(
@@ -221,7 +243,7 @@ final class DsnTest {
       assertThat(jdbc.err())
           .contains("db3 is unreachable", "standby cluster", "socketTimeout")
           .doesNotContain("db2", "witness1");
-      assertThat(run(agent, "dsn", "--for", "libpq").out()).startsWith("host=fd00::1,fd00::2 ");
+      assertThat(run(agent, "dsn", "--for", "libpq", "--route=host-list").out()).startsWith("host=fd00::1,fd00::2 ");
     }
   }
 }

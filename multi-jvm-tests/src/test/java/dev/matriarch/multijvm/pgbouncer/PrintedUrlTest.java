@@ -27,7 +27,7 @@ class PrintedUrlTest {
       poolers.startAll();
       var port = "--pgbouncer=" + poolers.place(node).postgresPort();
       var url =
-          node.operate("dsn", "--for=jdbc", "--dbname=postgres", port)
+          node.operate("dsn", "--for=jdbc", "--route=host-list", "--dbname=postgres", port)
               .lines()
               .filter(it -> it.startsWith("jdbc:"))
               .findFirst()

@@ -8,6 +8,9 @@ record Destination(List<Endpoint> servers, Kind kind, Pooling pooling, Choice ch
   enum Kind {
     /** HAProxy ends the sessions of a dead host, so the driver needs no timeouts. */
     HAPROXY,
+
+    /** The read port, where the primary serves while no standby can. */
+    HAPROXY_READ,
     VIRTUAL_IP,
     HOST_LIST
   }
@@ -29,8 +32,12 @@ record Destination(List<Endpoint> servers, Kind kind, Pooling pooling, Choice ch
     STANDBY
   }
 
+  boolean isHaproxy() {
+    return kind == Kind.HAPROXY || kind == Kind.HAPROXY_READ;
+  }
+
   boolean needsTimeouts() {
-    return kind != Kind.HAPROXY;
+    return !isHaproxy();
   }
 
   boolean isPooled() {

@@ -23,6 +23,8 @@ enum Driver {
   /** The limit for a statement, in drivers whose strings cannot set keepalives. */
   static final int STATEMENT_SECONDS = 30;
 
+  private static final String READ_ONLY = "default_transaction_read_only";
+
   private static final int CONNECT_SECONDS = 2;
 
   /** For drivers whose timeout covers the logins of a whole pool, which share the client's CPU. */
@@ -53,7 +55,8 @@ enum Driver {
         choice(to.choice())
             .with(login.tls())
             .with(timeouts(to).onlyIf(to.needsTimeouts()))
-            .with(statements(to));
+            .with(statements(to))
+            .with(readOnly(to));
     return switch (this) {
       case LIBPQ -> Syntax.conninfo(Syntax.keywords(servers, login).with(options));
       case URL -> Syntax.url(servers, login, options);
@@ -65,7 +68,8 @@ enum Driver {
           Syntax.json(
               Settings.of("dsn", Syntax.url(servers, login, login.tls()))
                   .with(timeouts(to).onlyIf(to.needsTimeouts()))
-                  .with(statements(to)));
+                  .with(statements(to))
+                  .with(readOnly(to)));
       case NODE_POSTGRES -> Syntax.nodeUrl(servers, login, options.with(nodeTls(login)));
       case PGX, PGX4 -> Syntax.cautiousUrl("postgresql", servers, login, options);
     };
@@ -83,6 +87,15 @@ enum Driver {
               ? Settings.of("targetServerType", "secondary").with("loadBalanceHosts", true)
               : Settings.of("target_session_attrs", "standby");
     };
+  }
+
+  /** A startup parameter, so that a pool's RESET ALL keeps it. */
+  private Settings readOnly(Destination to) {
+    var setting =
+        this == ASYNCPG
+            ? Settings.of("server_settings", Settings.of(READ_ONLY, "on"))
+            : Settings.of("options", "-c %s=on".formatted(READ_ONLY));
+    return setting.onlyIf(to.kind() == Destination.Kind.HAPROXY_READ);
   }
 
   /** What ends a connection attempt, and a session that waits for a dead host. */

@@ -2,7 +2,6 @@ package dev.matriarch.app.cli.dsn;
 
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.matriarch.app.cli.dsn.Destination.Choice;
-import dev.matriarch.app.cli.dsn.Destination.Kind;
 import dev.matriarch.app.cli.restart.ChosenMembers.Role;
 import dev.matriarch.app.cli.sql.ClusterCa;
 import dev.matriarch.app.cli.sql.OneServer;
@@ -55,9 +54,9 @@ public final class DsnCommand extends ClusterCommand {
     if (options.driver.isPresent() && server.namesMember()) {
       throw new CliFailure("--for and --member cannot be used together");
     }
-    if (options.route.isPresent() && server.namesRole()) {
+    if (options.route.isPresent() && !options.listsHosts() && server.namesRole()) {
       throw new CliFailure(
-          "--route and --role cannot be used together. --route read leads to the standbys.");
+          "--role applies only to --route host-list. --route read leads to the standbys.");
     }
     if (options.pgbouncer.isPresent() && choice() != Choice.PRIMARY) {
       throw new CliFailure("every PgBouncer routes to the primary. Omit --role or --pgbouncer.");
@@ -90,17 +89,16 @@ public final class DsnCommand extends ClusterCommand {
 
   private String connectionString(Driver driver, ClusterReport cluster, AgentClient agents) {
     var routes = new Routes(cluster, agents.config().orElse(MissingNode.getInstance()));
-    var destination =
-        options
-            .route
-            .map(it -> routes.of(it, options.host()))
-            .orElseGet(() -> hostList(driver, routes));
+    if (options.listsHosts()) {
+      checkHostList(driver, routes);
+    }
+    var destination = routes.of(options.route.orElseThrow(), options, choice());
     var login = login(destination, cluster);
     Hints.of(driver, destination, routes.recommended(choice())).forEach(this::hint);
     return driver.connectionString(destination, login);
   }
 
-  private Destination hostList(Driver driver, Routes routes) {
+  private void checkHostList(Driver driver, Routes routes) {
     var obstacle = driver.hostListObstacle();
     if (obstacle.isPresent()) {
       throw new CliFailure(
@@ -119,7 +117,6 @@ public final class DsnCommand extends ClusterCommand {
           "warning: a standby cluster has no primary until it is promoted. To read from it, use"
               + " --role any.");
     }
-    return routes.hostList(choice(), options.pgbouncer);
   }
 
   private Login login(Destination to, ClusterReport cluster) {
@@ -131,7 +128,7 @@ public final class DsnCommand extends ClusterCommand {
       return new Login(options.database, options.user, Optional.empty(), Optional.empty());
     }
     var ca =
-        to.kind() == Kind.HAPROXY
+        to.isHaproxy()
             ? Optional.of(options.sslrootcert.orElse(CA_BESIDE_HAPROXY))
             : options.sslrootcert;
     if (ca.isEmpty()) {

@@ -7,7 +7,8 @@ import java.util.stream.Stream;
 /** What an application must set or know beyond its connection string. */
 final class Hints {
   private static final String SESSION_STATE =
-      "for migrations, advisory locks and LISTEN, use --route direct.";
+      "this route is only for an application that keeps no session state. For SET, migrations,"
+          + " advisory locks and LISTEN, use --route direct.";
 
   private static final String OTHER_DRIVERS =
       "this string is for psql, pgbench and psycopg2. For another driver, use its own form of"
@@ -43,7 +44,7 @@ final class Hints {
   static List<String> of(Driver driver, Destination to, Route recommended) {
     var ofRoute =
         switch (to.kind()) {
-          case HAPROXY -> to.isPooled() ? Stream.of(SESSION_STATE) : Stream.<String>empty();
+          case HAPROXY, HAPROXY_READ -> to.isPooled() ? Stream.of(SESSION_STATE) : Stream.<String>empty();
           case VIRTUAL_IP -> onVirtualIp(driver);
           case HOST_LIST ->
               Stream.of(

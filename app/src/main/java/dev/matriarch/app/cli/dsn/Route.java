@@ -2,12 +2,13 @@ package dev.matriarch.app.cli.dsn;
 
 import java.util.Locale;
 
-/** The routes on which an application has one address. */
+/** The ways on which an application reaches the cluster. */
 enum Route {
-  POOLED,
   DIRECT,
   READ,
-  VIRTUAL_IP;
+  POOLED,
+  VIRTUAL_IP,
+  HOST_LIST;
 
   /** The value of {@code --route}, which picocli accepts beside the constant's name. */
   @Override

@@ -1,14 +1,18 @@
 package dev.matriarch.app.cli.dsn;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.cli.dsn.Destination.Choice;
 import dev.matriarch.app.cli.dsn.Destination.Kind;
 import dev.matriarch.app.cli.dsn.Destination.Pooling;
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -25,18 +29,21 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
   /**
    * The destination of a route.
    *
-   * @param host of HAProxy, or the virtual IP address or a name for it
+   * @param choice for a host list
    */
-  Destination of(Route route, Optional<String> host) {
-    if (route != Route.READ && isStandbyCluster()) {
+  Destination of(Route route, StringOptions options, Choice choice) {
+    var host = options.host();
+    if (route != Route.READ && route != Route.HOST_LIST && isStandbyCluster()) {
       throw new CliFailure(
           "cluster %s is a standby cluster, and has no primary until it is promoted. To read from it, use --route read."
               .formatted(cluster.scope()));
     }
     return switch (route) {
-      case POOLED -> haproxy(host, POOLED_PORT, pooling());
-      case DIRECT -> haproxy(host, DIRECT_PORT, Pooling.NONE);
-      case READ -> haproxy(host, READ_PORT, Pooling.NONE);
+      case DIRECT -> haproxy(host, DIRECT_PORT, Kind.HAPROXY, Pooling.NONE);
+      case READ -> haproxy(host, READ_PORT, Kind.HAPROXY_READ, Pooling.NONE);
+      case POOLED ->
+          haproxy(host, POOLED_PORT, Kind.HAPROXY, pooling(options.database.or(() -> options.user)));
+      case HOST_LIST -> hostList(choice, options.pgbouncer);
       case VIRTUAL_IP -> virtualIp(host.or(() -> configured("/virtual_ip").findFirst()));
     };
   }
@@ -46,7 +53,7 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
    *
    * @param pgbouncer the port of PgBouncers, which need not be those that the agents control
    */
-  Destination hostList(Choice choice, Optional<Integer> pgbouncer) {
+  private Destination hostList(Choice choice, Optional<Integer> pgbouncer) {
     var servers =
         servers().stream()
             .map(it -> new Endpoint(it.host(), pgbouncer.orElse(it.port())))
@@ -59,19 +66,16 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
 
   /** The route through HAProxy that replaces a host list. */
   Route recommended(Choice choice) {
-    if (choice != Choice.PRIMARY || isStandbyCluster()) {
-      return Route.READ;
-    }
-    return hasPgBouncer() ? Route.POOLED : Route.DIRECT;
+    return choice != Choice.PRIMARY || isStandbyCluster() ? Route.READ : Route.DIRECT;
   }
 
   boolean isStandbyCluster() {
     return cluster.members().stream().anyMatch(Member::isStandbyLeader);
   }
 
-  private static Destination haproxy(Optional<String> host, int port, Pooling pooling) {
+  private static Destination haproxy(Optional<String> host, int port, Kind kind, Pooling pooling) {
     var address = new Endpoint(host.orElse("127.0.0.1"), port);
-    return new Destination(List.of(address), Kind.HAPROXY, pooling, Choice.ANY);
+    return new Destination(List.of(address), kind, pooling, Choice.ANY);
   }
 
   /** A key with one text or a list. */
@@ -87,15 +91,38 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
         || cluster.members().stream().anyMatch(it -> !it.pgbouncer().orElse(List.of()).isEmpty());
   }
 
-  private Pooling pooling() {
+  private Pooling pooling(Optional<String> database) {
     if (!hasPgBouncer()) {
       throw new CliFailure(
           "no member of cluster %s has a PgBouncer. Use --route direct, or set PgBouncer up as described in docs/production/pgbouncer.md."
               .formatted(cluster.scope()));
     }
+    requirePooled(database);
     return cluster.members().stream().allMatch(Routes::keepsNamedStatements)
         ? Pooling.WITH_NAMED_STATEMENTS
         : Pooling.WITHOUT_NAMED_STATEMENTS;
+  }
+
+  private void requirePooled(Optional<String> database) {
+    if (configuration.isMissingNode()) {
+      throw new CliFailure(
+          "could not read the dynamic configuration, which names the pooled databases. Run the"
+              + " command on a member.");
+    }
+    var config =
+        new ObjectMapper().convertValue(configuration, new TypeReference<Map<String, Object>>() {});
+    var named = DynamicSettingsReader.read(config).settings().routing().poolerDatabases();
+    if (named.isEmpty()
+        || named.get().containsKey("*")
+        || database.filter(named.get()::containsKey).isPresent()) {
+      return;
+    }
+    throw new CliFailure(
+        database
+            .map(
+                "database \"%s\" is not in pgbouncer.databases. Use --route direct, or pool it as described in docs/production/pgbouncer.md."
+                    ::formatted)
+            .orElse("--route pooled requires --dbname with a database of pgbouncer.databases"));
   }
 
   /** An unreachable member, and an agent up to 0.5, report no process. */

@@ -18,20 +18,20 @@ final class StringOptions {
       names = "--route",
       paramLabel = "ROUTE",
       description =
-          "pooled (recommended), direct or read, which are HAProxy's ports, or virtual-ip (default:"
-              + " a list of all members).")
+          "Required with --for: direct (recommended), read or pooled, which are HAProxy's ports;"
+              + " virtual-ip; or host-list.")
   Optional<Route> route = Optional.empty();
 
   @Option(
       names = "--host",
       paramLabel = "HOST",
-      description = "With --route: HAProxy's host (default: 127.0.0.1), or the virtual IP address.")
+      description = "HAProxy's host (default: 127.0.0.1), or the virtual IP address.")
   private Optional<String> host = Optional.empty();
 
   @Option(
       names = "--pgbouncer",
       paramLabel = "PORT",
-      description = "Without --route: list the PgBouncers on this port of the members' hosts.")
+      description = "With --route host-list: list the members' PgBouncers on this port.")
   Optional<Integer> pgbouncer = Optional.empty();
 
   @Option(
@@ -55,6 +55,10 @@ final class StringOptions {
     return host.map(it -> it.replaceFirst("^\\[(.*:.*)]$", "$1"));
   }
 
+  boolean listsHosts() {
+    return route.equals(Optional.of(Route.HOST_LIST));
+  }
+
   void check() {
     if (driver.isEmpty()
         && Stream.of(route, host, pgbouncer, database, user, sslrootcert)
@@ -62,13 +66,16 @@ final class StringOptions {
       throw new CliFailure(
           "--route, --host, --pgbouncer, --dbname, --user and --sslrootcert require --for DRIVER");
     }
-    if (route.isPresent() && pgbouncer.isPresent()) {
+    if (driver.isPresent() && route.isEmpty()) {
       throw new CliFailure(
-          "--route and --pgbouncer cannot be used together. --route pooled leads to the"
-              + " PgBouncers.");
+          "--for requires --route. Use --route direct for the primary through HAProxy, or --route"
+              + " host-list for a list of all members.");
     }
-    if (route.isEmpty() && host.isPresent()) {
-      throw new CliFailure("--host requires --route");
+    if (pgbouncer.isPresent() && !listsHosts()) {
+      throw new CliFailure("--pgbouncer requires --route host-list");
+    }
+    if (host.isPresent() && listsHosts()) {
+      throw new CliFailure("--host and --route host-list cannot be used together");
     }
     if (pgbouncer.filter(it -> it < 1 || it > 65_535).isPresent()) {
       throw new CliFailure("--pgbouncer must be a port from 1 to 65535");

@@ -123,7 +123,7 @@ postgresql:                          # a member without this section is a witnes
 # Its configuration must end with the two %include lines of the sample pgbouncer.ini.
 # pgbouncer:
 #   socket: /var/run/postgresql/.s.PGSQL.6432
-#   databases:                       # names and PgBouncer's options; default: all databases
+#   databases:                       # those to pool, with PgBouncer's options
 #     app: pool_size=40
 
 # The roles that this member may take. Tags with other names are published unchanged.

@@ -1,6 +1,7 @@
 package dev.matriarch.app.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -12,6 +13,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -22,6 +24,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +66,7 @@ final class ClientChecksTest {
     certify();
     run("initdb", "--no-sync", "--auth=scram-sha-256", "--pwfile=" + folder.resolve("password"));
     var options =
-        "-h 127.0.0.1 -p %d -k %s -c ssl=on -c ssl_cert_file=../a.crt -c ssl_key_file=../a.key"
+        "-h 127.0.0.1 -p %d -k %s -N 15 -c ssl=on -c ssl_cert_file=../a.crt -c ssl_key_file=../a.key"
             .formatted(postgres.port(), folder);
     run("pg_ctl", "start", "--log=" + folder.resolve("log"), "-o", options);
     try (var connection = PgConnection.local(postgres).open("test", Duration.ofMinutes(1));
@@ -104,6 +107,25 @@ final class ClientChecksTest {
     assertThat(CertificateChecks.served(postgres).map(Finding::status)).contains(Status.OK);
     certify();
     assertThat(CertificateChecks.served(postgres).orElseThrow().text()).contains("has not loaded");
+  }
+
+  @Test
+  void aFullServerIsNotBlamedOnPgHba() {
+    var sessions = new ArrayList<Connection>();
+    try {
+        assertThatThrownBy(() -> {
+              while (true) {
+                sessions.add(PgConnection.local(postgres).open("test", Duration.ofMinutes(1)));
+              }
+            })
+            .hasFieldOrPropertyWithValue("SQLState", "53300");
+
+      assertThat(LoginChecks.of(settings, DynamicSettingsReader.read(Map.of()).settings(), List.of()))
+          .singleElement()
+.satisfies(it -> assertThat(it.hint()).contains("max_connections").doesNotContain("pg_hba"));
+    } finally {
+      sessions.forEach(Sql::discard);
+    }
   }
 
   @ParameterizedTest

@@ -12,6 +12,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +38,7 @@ class PasswordRotationTest {
           cluster,
           lagging,
           "SELECT count(*) = 2 FROM pg_roles WHERE rolname IN ('dba', 'pgbouncer_lookup')");
+      assertPoolsShareTheBudget(cluster, poolers);
       var old = leader.query(VERIFIER).getFirst();
       absent.stop(TestCluster.TIMEOUT);
       lagging.execute("SELECT pg_wal_replay_pause()");
@@ -79,6 +81,17 @@ class PasswordRotationTest {
       cluster
           .nodes()
           .forEach(node -> assertThat(node.log()).noneMatch(it -> it.contains(password)));
+    }
+  }
+
+  /** Half of 200 connections, for three members. */
+  private static void assertPoolsShareTheBudget(TestCluster cluster, PgBouncers poolers) {
+    var limited = Pattern.compile("(?m)^postgres\\|.*\\|16\\|.*\\|33\\|");
+    for (var node : cluster.nodes()) {
+      cluster.await(
+          "the limits of the pools on " + node,
+          TestCluster.TIMEOUT,
+          () -> limited.matcher(poolers.console(node, "SHOW DATABASES")).find());
     }
   }
 

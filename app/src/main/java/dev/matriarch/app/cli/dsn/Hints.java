@@ -44,7 +44,8 @@ final class Hints {
   static List<String> of(Driver driver, Destination to, Route recommended) {
     var ofRoute =
         switch (to.kind()) {
-          case HAPROXY, HAPROXY_READ -> to.isPooled() ? Stream.of(SESSION_STATE) : Stream.<String>empty();
+          case HAPROXY, HAPROXY_READ ->
+              to.isPooled() ? Stream.of(SESSION_STATE) : Stream.<String>empty();
           case VIRTUAL_IP -> onVirtualIp(driver);
           case HOST_LIST ->
               Stream.of(

@@ -114,7 +114,7 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
     var named = DynamicSettingsReader.read(config).settings().routing().poolerDatabases();
     if (named.isEmpty()
         || named.get().containsKey("*")
-        || database.filter(named.get()::containsKey).isPresent()) {
+        || database.filter(it -> named.get().containsKey(it)).isPresent()) {
       return;
     }
     throw new CliFailure(

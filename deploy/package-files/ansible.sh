@@ -125,7 +125,7 @@ check_ansible_single() {
 }
 
 haproxy_file() { on client cat /etc/haproxy/haproxy.cfg; }
-has_current_routes() { same "$(haproxy_file | tail -n +2)" "$(on node1 matriarch print-config haproxy | sed 's/bind \*:/bind 127.0.0.1:/')"; }
+has_current_routes() { same "$(haproxy_file | tail -n +2)" "$(on node1 matriarch print-config haproxy)"; }
 haproxy_uses() { grep -q "^read,$1,.*,UP," <(on client curl -sf 'http://127.0.0.1:7000/;csv'); }
 
 # The writer uses the string that the role has shown.

@@ -59,7 +59,7 @@
   ansible.builtin.copy:
     content: |
       {{ matriarch_haproxy_mark }}
-      {{ matriarch_haproxy.stdout | regex_replace('(?m)(?<=^    bind )([*]|::)(?=:)', matriarch_haproxy_address) }}
+      {{ matriarch_haproxy.stdout | regex_replace('(?m)(?<=^    bind )127[.]0[.]0[.]1(?=:500)', matriarch_haproxy_address) }}
     dest: /etc/haproxy/haproxy.cfg
     mode: "0644"
     backup: true

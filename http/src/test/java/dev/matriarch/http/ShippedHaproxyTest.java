@@ -221,7 +221,7 @@ class ShippedHaproxyTest {
 
   @Test
   void aSecondHaproxyCannotShareThePortOfTheChecks() throws Exception {
-    var text = Files.readString(Path.of(SHIPPED, "haproxy.cfg")).replace("*:500", "*:510");
+    var text = Files.readString(Path.of(SHIPPED, "haproxy.cfg")).replace(":500", ":510");
     var file = Files.writeString(folder.resolve("second.cfg"), text);
     var second =
         network.start(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -120,6 +121,29 @@ final class MemberAdviceTest {
             "node4 192.0.2.4:6432",
             "node5 192.0.2.5:6432");
     assertThat(Files.getAttribute(file(), "unix:mode")).isEqualTo(0100644);
+  }
+
+  @Test
+  void theFileKeepsItsAddress() throws IOException {
+    var words = "init shared 192.0.2.1 192.0.2.2 192.0.2.3 --haproxy-bind 192.0.2.10 --dir";
+    assertThat(invoke(words, folder.resolve("shared").toString()).status()).isZero();
+    Files.copy(
+        folder.resolve("shared/client/haproxy.cfg"), file(), StandardCopyOption.REPLACE_EXISTING);
+    member("remove node3", "", 1, 2);
+    assertThat(file())
+        .content()
+        .contains("bind 192.0.2.10:5000", "bind 192.0.2.10:5002", "bind 127.0.0.1:7000")
+        .doesNotContain("node3");
+
+    // As version 0.6.0 wrote it.
+    Files.writeString(file(), "    bind 127.0.0.1:7000\n    bind *:5000\n    bind *:5003\n");
+    member("remove node3", "", 1, 2);
+    assertThat(file()).content().contains("bind *:5000", "bind *:5001", "server node1");
+
+    var mixed = "    bind 127.0.0.1:5000\n    bind *:5003\n";
+    Files.writeString(file(), mixed);
+    assertThat(member("remove node3", "", 1, 2).err()).contains("listen on different addresses");
+    assertThat(file()).hasContent(mixed);
   }
 
   @Test

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -52,16 +53,40 @@ final class PrintConfigTest {
   void haproxyGetsThePooledPortOnlyForAClusterWithPgBouncer() throws Exception {
     var sockets = "{\"pgbouncer\": {\"socket\": [\"/a/.s.PGSQL.6500\", \"/b/.s.PGSQL.6500\"]}}";
     var configured = run(Map.of("/cluster", CLUSTER, "/config", sockets), "haproxy");
-    assertThat(configured.out()).contains("bind *:5002", "server db1 127.0.0.1:6500 tcp-ut");
-    assertThat(configured.err()).isEmpty();
+    assertThat(configured.out())
+        .contains("bind 127.0.0.1:5002", "server db1 127.0.0.1:6500 tcp-ut");
+    assertThat(configured.err()).doesNotContain("--pgbouncer");
 
     var reported = run(CLUSTER.replace("5433,", "5433, \"pgbouncer\": [\"open\"],"), "haproxy");
     assertThat(reported.out()).contains("server db1 127.0.0.1:6432 tcp-ut");
     assertThat(reported.err()).contains("add --pgbouncer PORT");
 
     var without = run(CLUSTER, "haproxy").out();
-    assertThat(without).contains("bind *:5003").doesNotContain("5002");
+    assertThat(without).contains("bind 127.0.0.1:5003").doesNotContain("5002");
     accepts("/usr/sbin/haproxy -c -f", without);
+  }
+
+  @Test
+  void haproxyListensOnLoopbackUnlessAskedOtherwise() throws Exception {
+    var local = run(CLUSTER, "haproxy --pgbouncer 6432");
+    assertThat(binds(local)).hasSize(5).allMatch(it -> it.startsWith("127.0.0.1:"));
+    assertThat(local.err()).contains("add --haproxy-bind ADDRESS");
+
+    var shared = run(CLUSTER, "haproxy --pgbouncer 6432 --haproxy-bind ::");
+    assertThat(binds(shared))
+        .containsExactlyInAnyOrder(":::5000", ":::5001", ":::5002", ":::5003", "127.0.0.1:7000");
+    assertThat(shared.err()).isEmpty();
+    accepts("/usr/sbin/haproxy -c -f", shared.out());
+  }
+
+  private static List<String> binds(Invoked printed) {
+    return printed
+        .out()
+        .lines()
+        .map(String::strip)
+        .filter(it -> it.startsWith("bind "))
+        .map(it -> it.substring("bind ".length()))
+        .toList();
   }
 
   @Test
@@ -80,6 +105,8 @@ final class PrintConfigTest {
     refused(CLUSTER.replaceFirst("api_url", "x"), "prometheus", "db1 is unreachable");
     refused(CLUSTER.replace("db1", "db 1"), "haproxy", "cannot be used in haproxy.cfg");
     refused(CLUSTER, "haproxy --pgbouncer 0", "a port from 1 to 65535");
+    refused(CLUSTER, "haproxy --haproxy-bind 0.0.0.0:5000", "is not an IP address");
+    refused(CLUSTER, "prometheus --haproxy-bind 0.0.0.0", "requires haproxy");
   }
 
   private static void refused(String cluster, String arguments, String reason) throws IOException {

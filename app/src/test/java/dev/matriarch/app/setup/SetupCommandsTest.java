@@ -449,7 +449,7 @@ class SetupCommandsTest {
         .containsOnlyKeys("pg1", "no", "w", "haproxy")
         .hasEntrySatisfying("no", it -> assertThat(it).containsEntry("image", "example/db:1"));
     assertThat(file.get("volumes")).containsOnlyKeys("pg1-data", "no-data", "w-data");
-    assertThat(text("c/haproxy.cfg")).contains("resolvers dns", "server no no:5432");
+    assertThat(text("c/haproxy.cfg")).contains("resolvers dns", "server no no:5432", "bind *:5000");
     assertThat(written("pg1").bootstrap().method()).asString().contains("container/bootstrap");
     for (var member : List.of("pg1", "w")) {
       assertThat(written(member).cluster().dataDir()).hasToString("/var/lib/postgresql/agent");
@@ -545,7 +545,8 @@ class SetupCommandsTest {
     assertThat(result.status()).as(result.text()).isZero();
     assertThat(written("node2").scope()).isEqualTo("main");
     assertThat(written("c").cluster().connectAddress()).hasToString("[2001:db8::3]:7400");
-    assertThat(text("c/c/haproxy.cfg")).contains("bind :::5000", "server node2 [2001:db8::2]:5432");
+    assertThat(text("c/c/haproxy.cfg"))
+        .contains("bind 127.0.0.1:5000", "server node2 [2001:db8::2]:5432");
     assertThat(succeeds("certificate renew ./c")).contains("of c, node1, node2.");
     assertThat(typing("", "init", "--dir", "./d").text()).contains("init CLUSTER HOST...");
   }
@@ -576,7 +577,10 @@ class SetupCommandsTest {
     assertThat(written("w").pgBouncer().sockets()).isEmpty();
     assertThat(folder.resolve("c/w/userlist.txt")).doesNotExist();
     assertThat(text("c/w/haproxy.cfg"))
-        .contains("bind *:5000", "bind *:5002", "server node1 192.0.2.1:6432 check port 8008")
+        .contains(
+            "bind 127.0.0.1:5000",
+            "bind 127.0.0.1:5002",
+            "server node1 192.0.2.1:6432 check port 8008")
         .contains("server db2 db2.example.com:6432 check port 8008\n")
         .doesNotContain("10.0.0.", "Append");
     assertThat(printed).contains("packages: pgbouncer", "firewall").doesNotContain(password);
@@ -624,7 +628,8 @@ class SetupCommandsTest {
     assertThat(folder.resolve("c/node1/pgbouncer.ini")).doesNotExist();
 
     succeeds("init main --dir ./d --pgbouncer 2001:db8::1");
-    assertThat(text("d/node1/haproxy.cfg")).contains("bind :::5002", "node1 [2001:db8::1]:6432");
+    assertThat(text("d/node1/haproxy.cfg"))
+        .contains("bind 127.0.0.1:5002", "node1 [2001:db8::1]:6432");
   }
 
   @Test

@@ -22,6 +22,7 @@ public final class Router implements AutoCloseable {
   private static final int STATISTICS = 7000;
   private static final Map<Integer, String> LISTENERS =
       Map.of(PRIMARY, "primary", REPLICAS, "replicas", 5002, "pgbouncer", 5003, "read");
+  private static final String ON_LOOPBACK = "bind 127.0.0.1:500";
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   // HAProxy's documentation, management.txt, "CSV format".
@@ -67,10 +68,11 @@ public final class Router implements AutoCloseable {
         new Launch(List.of("haproxy", "-W", "-db", "-f", "" + configuration))
             .inside(Optional.of(namespace))
             .start(cluster.logs().resolve("haproxy.log"));
-    return new Router(process, namespace, cluster.network().clientsHost());
+    var host = text.contains(ON_LOOPBACK) ? "127.0.0.1" : cluster.network().clientsHost();
+    return new Router(process, namespace, host);
   }
 
-  /** The shipped configuration, with this cluster's nodes as servers. */
+  /** The shipped configuration, with this cluster's nodes as servers, for clients on all hosts. */
   public static String configuration(TestCluster cluster) {
     var text =
         SERVERS
@@ -83,7 +85,8 @@ public final class Router implements AutoCloseable {
                             .replace("node1", it.name())
                             .replace("10.0.0.1:5432", it.place().postgres()))
                     .collect(Collectors.joining()));
-    return cluster.node(1).place().isIpv6() ? text.replace("bind *:", "bind :::") : text;
+    return text.replace(
+        ON_LOOPBACK, cluster.node(1).place().isIpv6() ? "bind :::500" : "bind *:500");
   }
 
   /**

@@ -71,7 +71,7 @@ public record ClusterDirectory(Path path) {
       files.put(pgpass(), cluster.pgpass());
     }
     backupKey.ifPresent(it -> files.put(path.resolve(BackupKey.FILE), it));
-    var haproxy = cluster.haproxy(options.withPgBouncer());
+    var haproxy = cluster.haproxy(options.withPgBouncer(), options.haproxyBind());
     var clients = ClientFolder.forNew(path, members);
     files.putPublic(clients.haproxy(), haproxy);
     if (options.withTls()) {

@@ -124,6 +124,7 @@ public final class ClusterOptions {
   @Mixin private final S3Keys keys = new S3Keys();
   @Mixin private final BackupKeyFile backupKey = new BackupKeyFile();
   @Mixin private final EtcdOptions etcd = new EtcdOptions();
+  @Mixin private final HaproxyBind.Choice haproxyBind = new HaproxyBind.Choice();
 
   /** The stanza of {@code --from-backup}. */
   private Optional<String> existingStanza = Optional.empty();
@@ -163,6 +164,10 @@ public final class ClusterOptions {
       virtualIps = carried.routing().virtualIps();
     }
     isCopy = asCopy;
+  }
+
+  HaproxyBind haproxyBind() {
+    return haproxyBind.given().orElse(HaproxyBind.LOOPBACK);
   }
 
   public EtcdOptions etcd() {

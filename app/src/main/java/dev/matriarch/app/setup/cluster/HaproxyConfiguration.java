@@ -76,18 +76,25 @@ public record HaproxyConfiguration(List<Server> servers) {
   }
 
   /** With a section for the members' PgBouncers, if their port is given. */
-  public String text(Optional<Integer> pgBouncerPort) {
+  public String text(Optional<Integer> pgBouncerPort, HaproxyBind bind) {
     var main =
         adapted("haproxy/haproxy.cfg", Optional.empty())
             .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
     if (areNamesInDns(Path.of("/etc/hosts"), HaproxyConfiguration::resolves)) {
       main = followingDns(main);
     }
-    if (pgBouncerPort.isEmpty()) {
-      return main;
-    }
-    return main
-        + adapted("haproxy/pgbouncer.cfg", pgBouncerPort).replaceFirst(" Append this file .*", "");
+    var pooled =
+        pgBouncerPort.isEmpty()
+            ? ""
+            : adapted("haproxy/pgbouncer.cfg", pgBouncerPort)
+                .replaceFirst(" Append this file .*", "");
+    return bind.applyTo(main + pooled);
+  }
+
+  /** Whether this runs in a Compose project, where HAProxy is a service beside the members. */
+  boolean isInComposeProject() {
+    return Files.exists(Path.of(ImageDefaults.BOOTSTRAP_COMMAND))
+        && servers.stream().allMatch(it -> it.name().equalsIgnoreCase(it.postgres().host()));
   }
 
   private static boolean resolves(String name) {
@@ -105,9 +112,8 @@ public record HaproxyConfiguration(List<Server> servers) {
             .map(it -> it.postgres().host().toLowerCase(Locale.ROOT))
             .filter(it -> ListenAddress.literal(it).isEmpty())
             .toList();
-    // The services of a Compose project, whose addresses change.
-    if (Files.exists(Path.of(ImageDefaults.BOOTSTRAP_COMMAND))
-        && names.equals(servers.stream().map(Server::name).toList())) {
+    // The addresses of its services change.
+    if (isInComposeProject()) {
       return true;
     }
     if (names.isEmpty() || !names.stream().allMatch(it -> it.contains("."))) {
@@ -149,15 +155,12 @@ public record HaproxyConfiguration(List<Server> servers) {
   }
 
   private String adapted(String file, Optional<Integer> port) {
-    var text =
-        SERVERS
-            .matcher(NewCluster.shipped(file))
-            .replaceAll(example ->
-                Matcher.quoteReplacement(
-                    servers.stream()
-                        .map(it -> it.line(example.group(1), port))
-                        .collect(Collectors.joining())));
-    var hasIpv6 = servers.stream().anyMatch(it -> it.postgres().host().contains(":"));
-    return hasIpv6 ? text.replace("bind *:", "bind :::") : text;
+    return SERVERS
+        .matcher(NewCluster.shipped(file))
+        .replaceAll(example ->
+            Matcher.quoteReplacement(
+                servers.stream()
+                    .map(it -> it.line(example.group(1), port))
+                    .collect(Collectors.joining())));
   }
 }

@@ -271,7 +271,7 @@ public final class NewCluster {
     return member.address().isEmpty() ? "all" : member.host() + (member.isIpv6() ? "/128" : "/32");
   }
 
-  String haproxy(boolean withPgBouncer) {
+  String haproxy(boolean withPgBouncer, HaproxyBind bind) {
     var servers =
         withPostgres()
             .map(it ->
@@ -281,7 +281,7 @@ public final class NewCluster {
                     new Endpoint(it.host(), 8008),
                     false));
     return new HaproxyConfiguration(servers.toList())
-        .text(Optional.of(6432).filter(_ -> withPgBouncer));
+        .text(Optional.of(6432).filter(_ -> withPgBouncer), bind);
   }
 
   public Stream<Member> withPostgres() {

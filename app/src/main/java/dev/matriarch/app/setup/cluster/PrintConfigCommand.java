@@ -9,6 +9,7 @@ import dev.matriarch.protocol.response.ClusterReport;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,8 +33,13 @@ public final class PrintConfigCommand extends ClusterCommand {
           "For haproxy: the port of the members' PgBouncers (default: that of pgbouncer.socket).")
   private Optional<Integer> pgbouncer = Optional.empty();
 
+  @Mixin private final HaproxyBind.Choice bind = new HaproxyBind.Choice();
+
   @Override
   public Integer call() {
+    if (bind.given().isPresent() && program != Program.HAPROXY) {
+      throw new CliFailure("--haproxy-bind requires haproxy");
+    }
     if (pgbouncer.filter(it -> program != Program.HAPROXY || it < 1 || it > 65_535).isPresent()) {
       throw new CliFailure("--pgbouncer requires haproxy, and a port from 1 to 65535");
     }
@@ -64,7 +70,19 @@ public final class PrintConfigCommand extends ClusterCommand {
         pgbouncer
             .or(() -> agents.config().flatMap(HaproxyConfiguration::pgBouncerPort))
             .or(() -> assumedPgBouncerPort(members));
-    return new HaproxyConfiguration(servers.toList()).text(port);
+    var configuration = new HaproxyConfiguration(servers.toList());
+    return configuration.text(port, bind.given().orElseGet(() -> defaultBind(configuration)));
+  }
+
+  /** In a container of its own, HAProxy has no clients on loopback. */
+  private HaproxyBind defaultBind(HaproxyConfiguration configuration) {
+    if (configuration.isInComposeProject()) {
+      return HaproxyBind.ALL;
+    }
+    err()
+        .println(
+            "This file listens on 127.0.0.1. For a load balancer, add --haproxy-bind ADDRESS.");
+    return HaproxyBind.LOOPBACK;
   }
 
   private Optional<Integer> assumedPgBouncerPort(List<ClusterReport.Member> members) {

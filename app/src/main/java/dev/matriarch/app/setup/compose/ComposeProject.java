@@ -4,6 +4,7 @@ import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.container.ImageDefaults;
 import dev.matriarch.app.setup.cluster.ClusterDirectory;
 import dev.matriarch.app.setup.cluster.ClusterOptions;
+import dev.matriarch.app.setup.cluster.HaproxyBind;
 import dev.matriarch.app.setup.cluster.HaproxyConfiguration;
 import dev.matriarch.app.setup.cluster.NewPgBouncer;
 import dev.matriarch.app.setup.folder.ClientFolder;
@@ -72,6 +73,10 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
       refuseIf(
           project.isOnOneHost() && given.hasMatchedOption("--clients"),
           "--clients has no effect on one host, where all clients connect through HAProxy.");
+      refuseIf(
+          project.isOnOneHost() && given.hasMatchedOption("--haproxy-bind"),
+          "--haproxy-bind has no effect on one host, where compose.yaml publishes HAProxy's"
+              + " ports.");
       return Optional.of(project);
     }
   }
@@ -83,6 +88,7 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
           "--dir",
           "--witness",
           "--clients",
+          "--haproxy-bind",
           "--tls",
           "--secure",
           "--no-secure",
@@ -193,7 +199,9 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
 
   /** One file serves all members. Scripts for 0.5.0 write to the link. */
   private void shareHaproxy(ClusterDirectory target) throws IOException {
-    edit(target.clients().haproxy(), HaproxyConfiguration::followingDns);
+    edit(
+        target.clients().haproxy(),
+        it -> HaproxyBind.ALL.applyTo(HaproxyConfiguration.followingDns(it)));
     Files.createSymbolicLink(
         target.path().resolve(ClientFolder.HAPROXY),
         Path.of(clientsName(target), ClientFolder.HAPROXY));

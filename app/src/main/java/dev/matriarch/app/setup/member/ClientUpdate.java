@@ -4,6 +4,7 @@ import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.container.ImageDefaults;
 import dev.matriarch.app.setup.cluster.ClusterDirectory;
+import dev.matriarch.app.setup.cluster.HaproxyBind;
 import dev.matriarch.app.setup.cluster.HaproxyConfiguration;
 import dev.matriarch.app.setup.cluster.HaproxyConfiguration.Server;
 import dev.matriarch.app.setup.compose.ComposeFile;
@@ -101,7 +102,10 @@ public record ClientUpdate(
   private String rewrite(Path file) {
     requireOwnDirectory();
     var servers = servers();
-    new PrivateFiles().put(file, new HaproxyConfiguration(servers).text(pgBouncerPort)).write();
+    var bind = HaproxyBind.in(PrivateFiles.read(file));
+    new PrivateFiles()
+        .put(file, new HaproxyConfiguration(servers).text(pgBouncerPort, bind))
+        .write();
     return """
     Wrote %s for %s. Copy it to each HAProxy. The reload ends no session:
       scp -p %s HAPROXY_HOST:/etc/haproxy/\

@@ -531,7 +531,21 @@ public final class Views {
   }
 
   public Views contact(Duration missedFor, boolean followed) {
-    return detail(detail.with(detail.service(), new PrimaryContact.History(missedFor, followed)));
+    return history(new PrimaryContact.History(missedFor, followed, Duration.ZERO));
+  }
+
+  /** This standby streams, but has been behind the leader for this long. */
+  public Views late(Duration lag) {
+    return history(new PrimaryContact.History(Duration.ZERO, true, lag));
+  }
+
+  private Views history(PrimaryContact.History history) {
+    return detail(detail.with(detail.service(), history, detail.draining()));
+  }
+
+  /** This primary is about to stop on request. */
+  public Views draining() {
+    return detail(detail.with(detail.service(), detail.primary(), true));
   }
 
   /** The cluster uses etcd, which answers. */

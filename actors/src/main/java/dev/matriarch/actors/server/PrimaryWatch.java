@@ -4,9 +4,12 @@ import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.sql.LoginProbe;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PrimaryContact;
+import dev.matriarch.protocol.status.server.ReplayLag;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -25,6 +28,8 @@ final class PrimaryWatch {
   private volatile boolean hasConnected;
   private Duration missedSince = Duration.ZERO;
   private Optional<Duration> streamedAt = Optional.empty();
+  private ReplayLag lag = ReplayLag.NONE;
+  private Optional<String> lagOfServer = Optional.empty();
 
   PrimaryWatch(Problems problems) {
     connection = new RepeatedCheck("connect to the primary", EVERY, problems);
@@ -35,7 +40,33 @@ final class PrimaryWatch {
     var contact = new PrimaryContact(view);
     return new PrimaryContact.History(
         missedFor(contact.inDoubt(), now),
-        hasFollowed(view.self().streams(), contact.hasRunningPrimary(), now));
+        hasFollowed(view.self().streams(), contact.hasRunningPrimary(), now),
+        lag(view, now));
+  }
+
+  /** Stays as it is while a position is unknown, as during a failover. */
+  private Duration lag(NodeView view, Duration now) {
+    var replayed = view.self().replayed();
+    var end = view.self().leaderEnd();
+    if (view.self().role() != PgRole.REPLICA) {
+      lag = ReplayLag.NONE;
+    } else if (replayed.isPresent() && end.isPresent()) {
+      if (!view.detail().postmasterStart().equals(lagOfServer)) {
+        lagOfServer = view.detail().postmasterStart();
+        lag = ReplayLag.since(now.minus(sinceLastReplayedCommit(view)), end.get());
+      }
+      lag = lag.observed(replayed.get(), end.get(), now);
+    }
+    return lag.time();
+  }
+
+  /** The only evidence about the time before this agent or its server started. */
+  private static Duration sinceLastReplayedCommit(NodeView view) {
+    return view.detail()
+        .replayTimestampEpochSeconds()
+        .map(it -> Duration.between(Instant.ofEpochSecond(it.longValue()), Instant.now()))
+        .filter(Duration::isPositive)
+        .orElse(Duration.ZERO);
   }
 
   boolean hasFollowed(boolean streams, boolean hasPrimary, Duration now) {

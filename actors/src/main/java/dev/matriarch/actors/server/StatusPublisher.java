@@ -19,6 +19,7 @@ import dev.matriarch.protocol.lifecycle.health.LoginRules;
 import dev.matriarch.protocol.lifecycle.health.WriteRules;
 import dev.matriarch.protocol.lifecycle.report.MemberReport;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.Decision;
@@ -202,7 +203,8 @@ public final class StatusPublisher {
         new NodeView(
             agent.scope(),
             status,
-            detail(node).with(LoginRules.service(node, now), contact),
+            detail(node)
+                .with(LoginRules.service(node, now), contact, PlannedStopRules.drains(node)),
             node.holdsLease(),
             leaseUntil(node),
             node.leader(),
@@ -257,7 +259,8 @@ public final class StatusPublisher {
                 fencedAt,
                 node.tasks().restarting(),
                 Service.AS_OBSERVED,
-                PrimaryContact.History.NONE))
+                PrimaryContact.History.NONE,
+                false))
         .orElse(
             node.tasks().restarting()
                 ? InstanceDetail.RESTARTING

@@ -43,7 +43,10 @@ final class HealthTable {
       if (snapshot.filter(it -> drainsReaders(path, query, it)).isPresent()) {
         return DRAIN;
       }
-      var drains = snapshot.filter(it -> it.mayBeReplaced(Duration.ZERO)).isPresent();
+      var drains =
+          snapshot
+              .filter(it -> it.mayBeReplaced(Duration.ZERO) || isAboutToStop(path, it))
+              .isPresent();
       return healthy && drains ? DRAIN : Answer.code(healthy);
     }
     var isUnconfirmed = snapshot.filter(it -> it.mayBeReplaced(UNCONFIRMED_MIN)).isPresent();
@@ -61,11 +64,19 @@ final class HealthTable {
                 || passes.test("/standby-leader")));
   }
 
-  /** A standby in maintenance fails its check, but may keep its sessions. */
+  private static boolean isAboutToStop(String path, NodeSnapshot snapshot) {
+    return snapshot.view().detail().draining()
+        && snapshot.holdsLock()
+        && HealthCheck.of(path)
+            .filter(it -> it == HealthCheck.PRIMARY || it == HealthCheck.READ_ONLY)
+            .isPresent();
+  }
+
+  /** A standby that is in maintenance or late fails its check, but may keep its sessions. */
   private static boolean drainsReaders(String path, Query query, NodeSnapshot snapshot) {
     return HealthCheck.of(path).equals(Optional.of(HealthCheck.REPLICA))
         && isSet(query, "current")
-        && isInMaintenance(snapshot.view())
+        && (isInMaintenance(snapshot.view()) || isLate(query, snapshot))
         && isStandby(query, snapshot);
   }
 
@@ -130,7 +141,7 @@ final class HealthTable {
           poolersRoute(snapshot.view())
               && !new PrimaryContact(snapshot.view()).isCutOff()
               && tagsMatch(query, snapshot);
-      case CUT_OFF -> hasLostPrimary(snapshot);
+      case CUT_OFF -> hasLostPrimary(query, snapshot);
     };
   }
 
@@ -142,10 +153,10 @@ final class HealthTable {
   }
 
   /** Whether its sessions would be better off on any member that has the primary. */
-  private static boolean hasLostPrimary(NodeSnapshot snapshot) {
+  private static boolean hasLostPrimary(Query query, NodeSnapshot snapshot) {
     var contact = new PrimaryContact(snapshot.view());
     return contact.isCutOff()
-        || (contact.isStuck() && !isInMaintenance(snapshot.view()))
+        || ((contact.isStuck() || isLate(query, snapshot)) && !isInMaintenance(snapshot.view()))
         || snapshot.mayBeReplaced(UNCONFIRMED_MIN);
   }
 
@@ -218,7 +229,19 @@ final class HealthTable {
   }
 
   private static boolean isReplica(Query query, NodeSnapshot snapshot) {
-    return isStandby(query, snapshot) && !snapshot.view().self().tags().noLoadBalance();
+    return isStandby(query, snapshot)
+        && !snapshot.view().self().tags().noLoadBalance()
+        && !isLate(query, snapshot);
+  }
+
+  /** An invalid limit is ignored, as that of {@code lag} is. */
+  private static boolean isLate(Query query, NodeSnapshot snapshot) {
+    return query
+        .first("lag_seconds")
+        .filter(it -> it.matches("\\d{1,9}"))
+        .map(it -> Duration.ofSeconds(Long.parseLong(it)))
+        .filter(limit -> snapshot.view().detail().primary().lag().compareTo(limit) > 0)
+        .isPresent();
   }
 
   private static boolean isStandby(Query query, NodeSnapshot snapshot) {

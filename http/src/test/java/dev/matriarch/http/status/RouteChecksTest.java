@@ -53,6 +53,28 @@ class RouteChecksTest {
   }
 
   @Test
+  void aPrimaryThatIsAboutToStopDrainsOnlyIfAsked() {
+    var leader = Views.leader().draining();
+
+    assertThat(status(leader, "/primary", "drain=true&promoted=true")).isEqualTo(404);
+    assertThat(status(leader, "/read-only", CURRENT)).isEqualTo(404);
+    assertThat(status(leader, "/primary", "")).isEqualTo(200);
+    assertThat(routes(leader)).isEqualTo("pgbouncer 200, replica 503, cut-off 503");
+  }
+
+  @Test
+  void aLateStandbyFailsOnlyTheChecksThatNameALimit() {
+    var late = Views.replica().late(Duration.ofSeconds(61));
+
+    assertThat(routes(late)).isEqualTo("pgbouncer 200, replica 200, cut-off 503");
+    assertThat(status(late, "/replica", "lag_seconds=61")).isEqualTo(200);
+    assertThat(status(late, "/replica", "lag_seconds=60")).isEqualTo(503);
+    assertThat(status(late, "/replica", CURRENT + "&lag_seconds=60")).isEqualTo(404);
+    assertThat(status(late, "/read-only", CURRENT + "&lag_seconds=60")).isEqualTo(503);
+    assertThat(status(late, "/cut-off", "drain=true&lag_seconds=60")).isEqualTo(200);
+  }
+
+  @Test
   void aMemberIsCutOffInAMinorityOrIfAnotherOneReachesThePrimary() {
     assertThat(routes(withoutLeader().silent(DB3)))
         .isEqualTo(routes(withoutLeader().thirdReachesPrimary()))

@@ -2,13 +2,14 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.health.WriteRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.sync.SyncRules;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Instance;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
+import java.util.stream.Stream;
 
 /** How soon PostgreSQL is observed again when nothing else happens. */
 final class PollInterval {
@@ -35,10 +36,15 @@ final class PollInterval {
         decision instanceof Decision.Stay && isCalm(node, turn.now)
             ? SyncRules.observesEvery(node).orElse(WHEN_CALM)
             : WHEN_BUSY;
-    var endOfHoldStage =
-        node.clients().hold().map(it -> it.until().minus(turn.now)).filter(Duration::isPositive);
-    return Collections.min(
-        List.of(interval, node.dynamic().loopWait(), endOfHoldStage.orElse(interval)));
+    var endsOfWaits =
+        Stream.concat(
+                node.clients().hold().map(ClientHold::until).stream(),
+                node.plannedStop().flatMap(PlannedStop::drainedAt).stream())
+            .map(it -> it.minus(turn.now))
+            .filter(Duration::isPositive);
+    return Stream.concat(Stream.of(interval, node.dynamic().loopWait()), endsOfWaits)
+        .min(Duration::compareTo)
+        .orElseThrow();
   }
 
   private static boolean isCalm(NodeState node, Duration now) {

@@ -55,7 +55,7 @@ public record Tags(
     if (noStream() || (isDelayed() && !values.containsKey("sync_priority"))) {
       all = all.with("nosync", true);
     }
-    return all;
+    return isDelayed() ? all.with("noloadbalance", true) : all;
   }
 
   /**

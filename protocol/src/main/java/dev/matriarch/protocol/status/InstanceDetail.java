@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param replayTimestampEpochSeconds the same, for metrics
  * @param fencedAt the end of its WAL while it is fenced; otherwise empty
  * @param restarting whether it is being stopped, or is down, for a restart
+ * @param draining whether it is the primary that is about to stop, or is stopping, on request
  */
 public record InstanceDetail(
     Optional<String> postmasterStart,
@@ -28,7 +29,8 @@ public record InstanceDetail(
     Optional<Position> fencedAt,
     boolean restarting,
     Service service,
-    PrimaryContact.History primary) {
+    PrimaryContact.History primary,
+    boolean draining) {
 
   public static final InstanceDetail NONE =
       new InstanceDetail(
@@ -52,7 +54,8 @@ public record InstanceDetail(
           Optional.empty(),
           true,
           Service.AS_OBSERVED,
-          PrimaryContact.History.NONE);
+          PrimaryContact.History.NONE,
+          false);
 
   /** The details of a server that is neither fenced nor restarting. */
   public InstanceDetail(
@@ -74,7 +77,8 @@ public record InstanceDetail(
         Optional.empty(),
         false,
         Service.AS_OBSERVED,
-        PrimaryContact.History.NONE);
+        PrimaryContact.History.NONE,
+        false);
   }
 
   /** The details of a server that accepts no connections. */
@@ -90,7 +94,8 @@ public record InstanceDetail(
         fencedAt,
         false,
         Service.AS_OBSERVED,
-        PrimaryContact.History.NONE);
+        PrimaryContact.History.NONE,
+        false);
   }
 
   public InstanceDetail {
@@ -99,10 +104,10 @@ public record InstanceDetail(
   }
 
   public InstanceDetail with(Service next) {
-    return with(next, primary);
+    return with(next, primary, draining);
   }
 
-  public InstanceDetail with(Service next, PrimaryContact.History contact) {
+  public InstanceDetail with(Service next, PrimaryContact.History contact, boolean drains) {
     return new InstanceDetail(
         postmasterStart,
         postmasterStartEpochSeconds,
@@ -114,6 +119,7 @@ public record InstanceDetail(
         fencedAt,
         restarting,
         next,
-        contact);
+        contact,
+        drains);
   }
 }

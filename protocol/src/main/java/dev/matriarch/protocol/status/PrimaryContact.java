@@ -24,9 +24,10 @@ public record PrimaryContact(NodeView view) {
    *
    * @param missedFor how long connections to the server {@link #inDoubt} have been failing
    * @param followed whether the local standby was streaming when a primary was last running
+   * @param lag for how long the local standby has been behind the leader
    */
-  public record History(Duration missedFor, boolean followed) {
-    public static final History NONE = new History(Duration.ZERO, false);
+  public record History(Duration missedFor, boolean followed, Duration lag) {
+    public static final History NONE = new History(Duration.ZERO, false, Duration.ZERO);
   }
 
   /**

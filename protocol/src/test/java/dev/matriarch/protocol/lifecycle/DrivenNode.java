@@ -17,6 +17,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
+import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -157,6 +158,11 @@ public final class DrivenNode {
   public void pass(Duration time) {
     now = now.plus(time);
     take(new NodeInput.Poll(now));
+  }
+
+  /** Lets the time pass for which a primary takes no new sessions before a planned stop. */
+  public void passDrain() {
+    pass(PlannedStopRules.DRAIN);
   }
 
   public void lease(LeaseView lease) {

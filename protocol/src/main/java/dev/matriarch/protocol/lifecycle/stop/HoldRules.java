@@ -63,6 +63,14 @@ final class HoldRules {
     };
   }
 
+  /** Whether an attempt has failed, and the next one begins after this time. */
+  static boolean restsBeyond(NodeTurn turn, Duration time) {
+    return turn.clients
+        .hold()
+        .filter(it -> it.stage() == Stage.ANNOUNCED && it.until().compareTo(time) > 0)
+        .isPresent();
+  }
+
   static boolean hasPooler(NodeState node) {
     return Stream.concat(
             node.clients().poolers().stream(),

@@ -16,7 +16,8 @@ import java.util.Optional;
 
 /**
  * Prepares a stop of the leader's primary that an operator has requested: a checkpoint while
- * clients still write, a look at old transactions, and a {@link HoldRules pause of PgBouncer}.
+ * clients still write, a look at old transactions, an end to new sessions, and a {@link HoldRules
+ * pause of PgBouncer}.
  *
  * <p>Only the request waits for this. The policy still decides in every step, so a fence, a lost
  * lease or failing commits stop the primary without delay.
@@ -24,6 +25,12 @@ import java.util.Optional;
 public final class PlannedStopRules {
   /** The checkpoint is given up this much earlier, which leaves time to list the transactions. */
   private static final Duration LISTING = Duration.ofSeconds(1);
+
+  /**
+   * The shipped HAProxy configuration notices a drain within 0.3 s. The rest is for logins that
+   * have just begun, which the shutdown would refuse.
+   */
+  public static final Duration DRAIN = Duration.ofMillis(700);
 
   /** Whether the request may take its next step. */
   public sealed interface Verdict {
@@ -42,10 +49,30 @@ public final class PlannedStopRules {
    * @param isUrgent never refuse
    */
   public static Verdict await(NodeTurn turn, Cause cause, boolean isUrgent) {
-    if (!awaitCheckpoint(turn, cause)) {
+    if (!awaitCheckpoint(turn, cause) || !awaitDrain(turn, cause)) {
       return new Verdict.Wait();
     }
     return needsHold(turn.node(), cause) ? HoldRules.await(turn, isUrgent) : new Verdict.Proceed();
+  }
+
+  /** It comes before the pause of PgBouncer, so that pooled clients do not wait for it. */
+  private static boolean awaitDrain(NodeTurn turn, Cause cause) {
+    if (!servesUntilStop(turn.node(), cause)) {
+      return true;
+    }
+    var stop = turn.plannedStop.orElseThrow();
+    // New sessions are admitted between two attempts to pause.
+    var drainedAt =
+        stop.drainedAt()
+            .or(() -> Optional.of(turn.after(DRAIN)))
+            .filter(_ -> !HoldRules.restsBeyond(turn, turn.after(DRAIN)));
+    turn.plannedStop = Optional.of(stop.withDrainedAt(drainedAt));
+    return drainedAt.filter(turn::hasCome).isPresent();
+  }
+
+  /** Whether load balancers should send this member no new sessions. */
+  public static boolean drains(NodeState node) {
+    return node.plannedStop().flatMap(PlannedStop::drainedAt).isPresent();
   }
 
   /** Begins or continues the checkpoint, and returns whether the wait for it is over. */
@@ -55,7 +82,8 @@ public final class PlannedStopRules {
     }
     var until = turn.after(cause.checkpointLimit());
     if (turn.plannedStop.isEmpty()) {
-      turn.plannedStop = Optional.of(new PlannedStop(cause, Optional.empty(), until, List.of()));
+      turn.plannedStop =
+          Optional.of(new PlannedStop(cause, Optional.empty(), until, List.of(), Optional.empty()));
       turn.info("running a checkpoint before the shutdown");
       turn.emit(new NodeEffect.RunCheckpoint(turn.scaled(cause.checkpointLimit().minus(LISTING))));
     }
@@ -96,11 +124,15 @@ public final class PlannedStopRules {
     };
   }
 
-  /** A primary that does not commit would never let the transactions end. */
-  private static boolean needsHold(NodeState node, Cause cause) {
+  private static boolean servesUntilStop(NodeState node, Cause cause) {
     return node.plannedStop().filter(it -> it.cause() == cause).isPresent()
         && isPlanned(node, cause)
-        && commits(node)
+        && commits(node);
+  }
+
+  /** A primary that does not commit would never let the transactions end. */
+  private static boolean needsHold(NodeState node, Cause cause) {
+    return servesUntilStop(node, cause)
         && (cause != Cause.AGENT_STOP || PoolerView.hasOtherCandidate(node))
         && HoldRules.hasPooler(node);
   }

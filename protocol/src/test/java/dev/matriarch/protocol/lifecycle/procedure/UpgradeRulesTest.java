@@ -41,6 +41,7 @@ class UpgradeRulesTest {
     node.leadsAsPrimary(OLD);
     node.take(new NodeInput.OutageAsked(node.now, 1, Duration.ofSeconds(60)));
     node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.passDrain();
     assertThat(node.drain(NodeEffect.BeginStop.class)).hasSize(1);
     node.end();
     node.see(Samples.down(Instance.Shutdown.PRIMARY_CLEAN));

@@ -53,6 +53,7 @@ class AgentStopRulesTest {
     node.leadsAsPrimary(record(A, C));
     node.take(new NodeInput.StopAsked(node.now));
     node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.passDrain();
     assertThat(node.drain(NodeEffect.BeginStop.class))
         .containsExactly(new NodeEffect.BeginStop(StopMode.DRAINING));
 

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
@@ -29,6 +30,7 @@ class RestartRulesTest {
     node.take(new NodeInput.SpaceMeasured(node.now, Optional.empty()));
     node.take(new NodeInput.RestartAsked(node.now, 7, TIMEOUT));
     node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.passDrain();
     assertThat(node.state.work().busy()).contains(Operation.STOP);
   }
 
@@ -83,7 +85,7 @@ class RestartRulesTest {
 
   @Test
   void afterTheTimeoutTheOutcomeIsUnknown() {
-    node.pass(TIMEOUT.minusMillis(1));
+    node.pass(TIMEOUT.minus(PlannedStopRules.DRAIN).minusMillis(1));
     assertThat(node.answers()).isEmpty();
     node.pass(Duration.ofMillis(1));
     assertThat(node.answers()).extracting(OperatorAnswer::result).containsExactly(Result.UNKNOWN);

@@ -13,6 +13,7 @@ import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverStep;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.model.Endpoint;
@@ -89,6 +90,7 @@ class SwitchoverRulesTest {
     assertThat(operations()).isEmpty();
 
     node.members(B_STREAMS, C_FOLLOWS_B);
+    node.passDrain();
     assertThat(operations())
         .containsExactly(new NodeEffect.BeginStop(StopMode.HAND_OVER_ONCE_WRITTEN));
     assertThat(node.drain(NodeEffect.ReleaseLease.class)).isEmpty();
@@ -249,6 +251,7 @@ class SwitchoverRulesTest {
     ask(TO_B, false);
     checkpointEnds(true);
     node.pass(Duration.ofSeconds(2));
+    node.passDrain();
     assertThat(node.drain(NodeEffect.BeginStop.class)).isNotEmpty();
     node.present = Set.of(A, C);
     node.leads(RECORD);
@@ -263,8 +266,9 @@ class SwitchoverRulesTest {
     ask(TO_B, false);
     checkpointEnds(true);
     node.pass(Duration.ofMillis(1_999));
-    assertThat(node.drain(NodeEffect.BeginStop.class)).isEmpty();
+    assertThat(node.state.plannedStop().flatMap(PlannedStop::drainedAt)).isEmpty();
     node.pass(Duration.ofMillis(1));
+    node.passDrain();
     assertThat(node.drain(NodeEffect.BeginStop.class))
         .containsExactly(new NodeEffect.BeginStop(StopMode.HAND_OVER_ONCE_SENT));
   }
@@ -452,6 +456,7 @@ class SwitchoverRulesTest {
     ask(TO_B, false);
     checkpointEnds(true);
     node.members(B_STREAMS, C_FOLLOWS_B);
+    node.passDrain();
     node.end();
     node.see(Samples.down(how));
     node.take(new NodeInput.SpaceMeasured(node.now, Optional.empty()));

@@ -67,6 +67,7 @@ class HoldRulesTest {
     assertThat(node.drain(NodeEffect.RunCheckpoint.class)).hasSize(1);
     assertThat(node.state.publishedHold()).isEmpty();
     node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.passDrain();
   }
 
   @Test
@@ -97,7 +98,10 @@ class HoldRulesTest {
       node.pass(SECOND);
       assertThat(hold().isDue()).isFalse();
       commits();
-      node.pass(SECOND.multipliedBy(2));
+      assertThat(PlannedStopRules.drains(node.state)).isFalse();
+      node.pass(SECOND.multipliedBy(2).minus(PlannedStopRules.DRAIN));
+      assertThat(PlannedStopRules.drains(node.state)).isTrue();
+      node.passDrain();
       commits();
     }
     assertThat(node.drain(NodeEffect.ListTransactions.class)).hasSize(2);
@@ -111,12 +115,14 @@ class HoldRulesTest {
         .contains("PgBouncer on c", "pid 7, user app, 60 s");
     assertThat(stops()).isFalse();
     assertThat(node.state.clients().hold()).isEmpty();
+    assertThat(PlannedStopRules.drains(node.state)).isFalse();
   }
 
   @Test
   void anAgentThatStopsProceedsAfterOneAttempt() {
     node.take(new NodeInput.StopAsked(node.now));
     node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.passDrain();
     answer(State.PAUSED, State.PAUSING);
     assertThat(stops()).isFalse();
     node.pass(SECOND);

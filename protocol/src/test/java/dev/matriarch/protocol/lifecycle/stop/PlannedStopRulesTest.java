@@ -27,6 +27,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -58,6 +59,7 @@ class PlannedStopRulesTest {
     assertThat(node.drain(NodeEffect.OnOperation.class))
         .containsExactly(new NodeEffect.RunCheckpoint(ofSeconds(29)));
     node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.passDrain();
     assertThat(stops()).containsExactly(StopMode.DRAINING);
   }
 
@@ -66,6 +68,7 @@ class PlannedStopRulesTest {
   void aFailedCheckpointDoesNotPreventTheStop(boolean agentStops) {
     ask(agentStops);
     node.take(new NodeInput.CheckpointEnded(node.now, false));
+    node.passDrain();
     assertThat(stops()).containsExactly(StopMode.DRAINING);
   }
 
@@ -76,6 +79,20 @@ class PlannedStopRulesTest {
     commitsFor(29);
     assertThat(stops()).isEmpty();
     commitsFor(1);
+    node.passDrain();
+    assertThat(stops()).containsExactly(StopMode.DRAINING);
+  }
+
+  @ParameterizedTest(name = "the agent stops: {0}")
+  @ValueSource(booleans = {false, true})
+  void thePrimaryTakesNoNewSessionsBetweenTheCheckpointAndTheStop(boolean agentStops) {
+    ask(agentStops);
+    assertThat(PlannedStopRules.drains(node.state)).isFalse();
+    node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.pass(PlannedStopRules.DRAIN.minusMillis(1));
+    assertThat(PlannedStopRules.drains(node.state)).isTrue();
+    assertThat(stops()).isEmpty();
+    node.pass(Duration.ofMillis(1));
     assertThat(stops()).containsExactly(StopMode.DRAINING);
   }
 
@@ -100,6 +117,7 @@ class PlannedStopRulesTest {
     commitsFor(29);
     assertThat(stops()).isEmpty();
     commitsFor(1);
+    node.passDrain();
     assertThat(stops()).containsExactly(StopMode.DRAINING);
     assertThat(node.drain(NodeEffect.RunCheckpoint.class)).hasSize(1);
   }
@@ -136,6 +154,7 @@ class PlannedStopRulesTest {
     ask(false);
     node.take(new NodeInput.TransactionsListed(node.now, List.of("pid 7, user app, 60 s")));
     node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.passDrain();
     assertThat(node.drain(NodeEffect.Log.class))
         .filteredOn(it -> it.level() == NodeEffect.Log.Level.WARN)
         .singleElement()
@@ -160,6 +179,7 @@ class PlannedStopRulesTest {
     node.members(Statuses.cutOff(DATA_OF_B, AT, "0/9"), ofC);
     commitsFor(20);
     node.take(new NodeInput.CheckpointEnded(node.now, true));
+    node.passDrain();
     assertThat(AgentStopRules.successor(node.state)).contains(C);
   }
 

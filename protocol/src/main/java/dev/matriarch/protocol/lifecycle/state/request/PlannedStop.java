@@ -11,12 +11,15 @@ import java.util.Optional;
  * @param checkpoint the one that runs while clients still write; empty until it has ended
  * @param checkpointUntil when the wait for the checkpoint ends
  * @param transactions the old ones that were last found, described for the operator
+ * @param drainedAt when the load balancers will have stopped sending new sessions; empty while the
+ *     primary still takes them
  */
 public record PlannedStop(
     Cause cause,
     Optional<Outcome> checkpoint,
     Duration checkpointUntil,
-    List<String> transactions) {
+    List<String> transactions,
+    Optional<Duration> drainedAt) {
   public static final Outcome.Failed LATE_CHECKPOINT =
       new Outcome.Failed("the checkpoint before the shutdown has not completed in time");
 
@@ -41,16 +44,20 @@ public record PlannedStop(
   }
 
   public PlannedStop with(Outcome ended) {
-    return new PlannedStop(cause, Optional.of(ended), checkpointUntil, transactions);
+    return new PlannedStop(cause, Optional.of(ended), checkpointUntil, transactions, drainedAt);
   }
 
   public PlannedStop with(List<String> oldest) {
-    return new PlannedStop(cause, checkpoint, checkpointUntil, oldest);
+    return new PlannedStop(cause, checkpoint, checkpointUntil, oldest, drainedAt);
+  }
+
+  public PlannedStop withDrainedAt(Optional<Duration> at) {
+    return new PlannedStop(cause, checkpoint, checkpointUntil, transactions, at);
   }
 
   /** Continues for another request, which waits for the checkpoint at most until {@code end}. */
   public PlannedStop takenOver(Cause other, Duration end) {
     var until = end.compareTo(checkpointUntil) < 0 ? end : checkpointUntil;
-    return new PlannedStop(other, checkpoint, until, transactions);
+    return new PlannedStop(other, checkpoint, until, transactions, drainedAt);
   }
 }

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -45,7 +46,10 @@ class ShippedHaproxyTest {
       Map.of(DIRECT, "primary", REPLICAS, "replicas", POOLED, "pgbouncer", READ, "read");
   private static final Duration FOREVER = Duration.ofHours(1);
 
-  /** Shorter than any {@code tcp-ut}, so only a check can close a session within it. */
+  private static final byte[] QUERY = {0};
+  private static final byte[] CANCEL = HexFormat.of().parseHex("0000001004d2162e0000000100000002");
+
+  /** Shorter than the keepalives take, so only a check can close a session within it. */
   private static final Duration SOON = Duration.ofSeconds(9);
 
   /** Longer than the checks need to close a session on ports 5000, 5002 and 5003. */
@@ -55,6 +59,7 @@ class ShippedHaproxyTest {
 
   private final List<ExampleMember> members = new ArrayList<>();
   private final List<Session> sessions = new ArrayList<>();
+  private final List<Socket> sockets = new ArrayList<>();
   @TempDir private Path folder;
   private PrivateNetwork network;
   private Process haproxy;
@@ -119,8 +124,8 @@ class ShippedHaproxyTest {
   void stop() throws IOException, InterruptedException {
     haproxy.descendants().forEach(ProcessHandle::destroyForcibly);
     haproxy.destroyForcibly().waitFor();
-    for (var session : sessions) {
-      session.socket().close();
+    for (var socket : sockets) {
+      socket.close();
     }
     for (var member : members) {
       member.close();
@@ -281,11 +286,12 @@ class ShippedHaproxyTest {
                 .withLeaseUntil(Views.NOW.plusSeconds(2)));
     awaitRoute(DIRECT, "");
     awaitRoute(POOLED, "23");
-    assertThat(open(DIRECT)).isNegative();
+    var waiting = send(DIRECT, QUERY);
     settle();
     assertOpen(1, DIRECT, POOLED, READ);
 
     member(2).show(primary());
+    assertThat(waiting.getInputStream().read()).isEqualTo(2);
     assertEnded(1, DIRECT, POOLED, READ);
   }
 
@@ -301,25 +307,87 @@ class ShippedHaproxyTest {
   }
 
   @Test
-  void afterAReloadOldSessionsSurviveAnOutageAndEndWithTheirHost() throws Exception {
+  void noSessionStaysInTheOldProcessAfterAReload() throws Exception {
     reload();
-    await("the old process", true, this::hasReloaded);
-    // Long enough to lose keepalives, whenever they are sent.
-    network.silence(Duration.ofSeconds(6), "10.0.0.1", "10.0.0.2", "10.0.0.3");
-    awaitRoute(DIRECT, "");
-    awaitRoute(DIRECT, "1");
-    settle();
-    assertAllOpen();
 
-    network.silence(FOREVER, member(1).host(), member(2).host());
-    var sending = sessions.stream().filter(it -> it.member() != 3).toList();
-    for (var session : sending) {
-      session.socket().getOutputStream().write(0);
+    for (var session : sessions) {
+      assertEnded(session.member(), session.port());
     }
-    for (var session : sending) {
-      assertThat(session.endsWithin(Duration.ofMinutes(1))).as("%s", session).isTrue();
+    assertThat(open(DIRECT)).isEqualTo(1);
+  }
+
+  @Test
+  void newConnectionsWaitThroughASwitchoverAndARestartOfTheLeadersAgent() throws Exception {
+    member(1).show(renewed(Views.leader().draining()));
+    awaitRoute(DIRECT, "");
+    var early = send(DIRECT, QUERY);
+    settle();
+    assertOpen(1, DIRECT);
+    awaitRoute(READ, "23");
+    member(1).show(standby().view());
+    member(2).show(primary());
+    assertThat(early.getInputStream().read()).isEqualTo(2);
+    assertEnded(1, DIRECT);
+
+    member(2).stopAgent();
+    awaitRoute(DIRECT, "");
+    var later = send(DIRECT, QUERY);
+    settle();
+    member(2).startAgent();
+    assertThat(later.getInputStream().read()).isEqualTo(2);
+  }
+
+  @Test
+  void neitherAnAbandonedConnectionNorACancelRequestIsDeliveredLater() throws Exception {
+    assertThat(send(DIRECT, CANCEL).getInputStream().read()).isEqualTo(1);
+    member(1).show(renewed(Views.leader().draining()));
+    awaitRoute(DIRECT, "");
+    // The check "alive" would add connections of its own while there are readers.
+    for (var session : sessions) {
+      session.socket().close();
     }
-    assertOpen(3, POOLED, READ, REPLICAS);
+    var abandoned = new ArrayList<Socket>();
+    while (abandoned.size() < 50) {
+      abandoned.add(send(DIRECT, QUERY));
+    }
+    var patient = send(DIRECT, QUERY);
+    assertThat(new Session(DIRECT, 1, send(DIRECT, CANCEL)).endsWithin(SOON)).isTrue();
+    settle();
+    for (var socket : abandoned) {
+      socket.close();
+    }
+    var before = member(1).postgresConnections();
+
+    member(1).show(primary());
+    assertThat(patient.getInputStream().read()).isEqualTo(1);
+    settle();
+    assertThat(member(1).postgresConnections()).isEqualTo(before + 1);
+  }
+
+  @Test
+  void aLateStandbyTakesNoReadersAndKeepsOnlyItsReports() throws Exception {
+    member(2).show(standby().late(Duration.ofSeconds(61)).view());
+    member(3).show(standby().late(Duration.ofSeconds(59)).view());
+
+    assertEnded(2, READ);
+    awaitRoute(READ, "3");
+    awaitRoute(REPLICAS, "3");
+    assertThat(session(REPLICAS, 2).endsWithin(SOON)).isFalse();
+    assertOpen(2, POOLED);
+    assertOpen(3, READ, REPLICAS);
+  }
+
+  @Test
+  void thePrimaryTakesOnlyTwentyReaders() throws Exception {
+    member(2).show(standby().late(FOREVER).view());
+    member(3).show(standby().late(FOREVER).view());
+    awaitRoute(READ, "1");
+    for (var readers = 0; readers < 20; readers++) {
+      assertThat(open(READ)).isEqualTo(1);
+    }
+
+    assertThat(open(READ)).isNegative();
+    assertThat(open(DIRECT)).isEqualTo(1);
   }
 
   @Test
@@ -425,11 +493,9 @@ class ShippedHaproxyTest {
 
   /** Opens a session, and returns the number of its member; negative if it is refused. */
   private int open(int port) throws Exception {
-    var socket = network.connect(port);
-    socket.setSoTimeout(Math.toIntExact(SOON.toMillis()));
+    var socket = send(port, QUERY);
     var member = -1;
     try {
-      socket.getOutputStream().write(0);
       member = socket.getInputStream().read();
     } catch (SocketException reset) {
       // HAProxy has no server.
@@ -440,6 +506,15 @@ class ShippedHaproxyTest {
       sessions.add(new Session(port, member, socket));
     }
     return member;
+  }
+
+  /** Does not wait for the answer. */
+  private Socket send(int port, byte[] first) throws Exception {
+    var socket = network.connect(port);
+    sockets.add(socket);
+    socket.setSoTimeout(Math.toIntExact(SOON.toMillis()));
+    socket.getOutputStream().write(first);
+    return socket;
   }
 
   private String membersOf(int port) {
@@ -492,14 +567,20 @@ class ShippedHaproxyTest {
     await(
         "the members of port " + port,
         expected,
-        () ->
-            statistics()
-                .lines()
-                .map(it -> it.split(",", -1))
-                .filter(it -> it[0].equals(SECTIONS.get(port)) && it[1].startsWith("node"))
-                .filter(it -> it[17].startsWith("UP"))
-                .map(it -> it[1].substring("node".length()))
-                .collect(Collectors.joining()));
+        () -> {
+          var active = up(port, "node");
+          return active.isEmpty() ? up(port, "primary.node") : active;
+        });
+  }
+
+  private String up(int port, String prefix) throws Exception {
+    return statistics()
+        .lines()
+        .map(it -> it.split(",", -1))
+        .filter(it -> it[0].equals(SECTIONS.get(port)) && it[1].startsWith(prefix))
+        .filter(it -> it[17].startsWith("UP"))
+        .map(it -> it[1].substring(prefix.length()))
+        .collect(Collectors.joining());
   }
 
   private <T> void await(String what, T expected, Callable<T> look) throws Exception {

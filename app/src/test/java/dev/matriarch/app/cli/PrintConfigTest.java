@@ -53,12 +53,11 @@ final class PrintConfigTest {
   void haproxyGetsThePooledPortOnlyForAClusterWithPgBouncer() throws Exception {
     var sockets = "{\"pgbouncer\": {\"socket\": [\"/a/.s.PGSQL.6500\", \"/b/.s.PGSQL.6500\"]}}";
     var configured = run(Map.of("/cluster", CLUSTER, "/config", sockets), "haproxy");
-    assertThat(configured.out())
-        .contains("bind 127.0.0.1:5002", "server db1 127.0.0.1:6500 tcp-ut");
+    assertThat(configured.out()).contains("bind 127.0.0.1:5002", "server db1 127.0.0.1:6500\n");
     assertThat(configured.err()).doesNotContain("--pgbouncer");
 
     var reported = run(CLUSTER.replace("5433,", "5433, \"pgbouncer\": [\"open\"],"), "haproxy");
-    assertThat(reported.out()).contains("server db1 127.0.0.1:6432 tcp-ut");
+    assertThat(reported.out()).contains("server db1 127.0.0.1:6432\n");
     assertThat(reported.err()).contains("add --pgbouncer PORT");
 
     var without = run(CLUSTER, "haproxy").out();

@@ -23,6 +23,7 @@ public final class Router implements AutoCloseable {
   private static final Map<Integer, String> LISTENERS =
       Map.of(PRIMARY, "primary", REPLICAS, "replicas", 5002, "pgbouncer", 5003, "read");
   private static final String ON_LOOPBACK = "bind 127.0.0.1:500";
+  private static final String FALLBACK = "primary.";
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   // HAProxy's documentation, management.txt, "CSV format".
@@ -121,16 +122,20 @@ public final class Router implements AutoCloseable {
   /** The members to which this port sends new connections. */
   public Set<String> serving(int port) {
     var section = LISTENERS.get(port);
-    return statistics()
-        .lines()
-        .map(it -> it.split(",", -1))
-        .filter(it -> it.length > STATUS && it[0].equals(section) && !it[1].equals("BACKEND"))
-        .filter(it -> it[STATUS].startsWith("UP"))
-        .map(it -> it[1])
-        .collect(Collectors.toSet());
+    var up =
+        statistics()
+            .lines()
+            .map(it -> it.split(",", -1))
+            .filter(it -> it.length > STATUS && it[0].equals(section) && isMember(it))
+            .filter(it -> it[STATUS].startsWith("UP"))
+            .map(it -> it[1])
+            .toList();
+    var active = up.stream().filter(it -> !it.startsWith(FALLBACK)).toList();
+    return (active.isEmpty() ? up : active)
+        .stream().map(it -> it.replace(FALLBACK, "")).collect(Collectors.toSet());
   }
 
-  /** Reloads as systemd does. The old process keeps its sessions, and runs no more checks. */
+  /** Reloads as systemd does. The old process ends its sessions shortly afterward. */
   public void reload() {
     var before = worker();
     process.signal("USR2");
@@ -147,10 +152,11 @@ public final class Router implements AutoCloseable {
   }
 
   private static boolean isServer(String[] row) {
-    return row.length > CHECK
-        && SECTIONS.contains(row[0])
-        && !row[1].equals("FRONTEND")
-        && !row[1].equals("BACKEND");
+    return row.length > CHECK && SECTIONS.contains(row[0]) && isMember(row);
+  }
+
+  private static boolean isMember(String[] row) {
+    return !Set.of("FRONTEND", "BACKEND", "waiting.room").contains(row[1]);
   }
 
   /** The statistics page as CSV; empty until HAProxy responds. */
@@ -172,6 +178,11 @@ public final class Router implements AutoCloseable {
   /** The frontend that balances across the replicas. */
   public Place replicas() {
     return frontend(REPLICAS);
+  }
+
+  /** The frontend for the standbys, or else the primary. */
+  public Place read() {
+    return frontend(5003);
   }
 
   private Place frontend(int port) {

@@ -68,9 +68,9 @@ public record ClientUpdate(
     if (isComposeProject()) {
       out.println(
           copy.isPresent()
-              ? "Updated %s. Reload HAProxy, which ends no session:".formatted(clients.haproxy())
+              ? "Updated %s. Reload HAProxy, which ends its sessions:".formatted(clients.haproxy())
               : """
-              When all members are running, update HAProxy. The reload ends no session:
+              When all members are running, update HAProxy. The reload ends its sessions:
                 docker compose exec -T MEMBER matriarch print-config haproxy >haproxy.cfg\
               """);
       out.println("  docker compose exec haproxy sh -c 'kill -USR2 1'");
@@ -79,7 +79,7 @@ public record ClientUpdate(
     out.println(
         copy.orElse(
             """
-            When all members are running, update each HAProxy. The reload ends no session:
+            When all members are running, update each HAProxy. The reload ends its sessions:
               matriarch print-config haproxy >haproxy.cfg && scp -p haproxy.cfg HAPROXY_HOST:/etc/haproxy/\
             """));
     out.println("  ssh HAPROXY_HOST systemctl reload haproxy");
@@ -107,7 +107,7 @@ public record ClientUpdate(
         .put(file, new HaproxyConfiguration(servers).text(pgBouncerPort, bind))
         .write();
     return """
-    Wrote %s for %s. Copy it to each HAProxy. The reload ends no session:
+    Wrote %s for %s. Copy it to each HAProxy. The reload ends its sessions:
       scp -p %s HAPROXY_HOST:/etc/haproxy/\
     """
         .formatted(

@@ -89,8 +89,7 @@ record Programs(PostgresHost host, PostgresInstallation.Tools tools) {
                   "PGPORT=" + port,
                   "PGUSER=" + superuser.username(),
                   "PGPASSFILE=" + passwords.path(),
-                  "PGOPTIONS=-c synchronous_commit=local "
-                      + SessionSettings.forProgram(host.dataDir())));
+                  "PGOPTIONS=" + SessionSettings.forProgram(host.dataDir())));
       for (var name : List.of("sslcert", "sslkey")) {
         Optional.ofNullable(superuser.tls().get(name))
             .ifPresent(it -> variables.add("PG%s=%s".formatted(name.toUpperCase(Locale.ROOT), it)));

@@ -1,6 +1,7 @@
 package dev.matriarch.backup.replay;
 
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.dynamic.Spool;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
@@ -56,8 +57,8 @@ public record CopySettings(CopyServer server, DynamicSettings dynamic) {
     // Without a command, the WAL waits for the first primary that runs on this data.
     settings.put("archive_mode", server.isDisposable() ? "off" : "on");
     settings.put("cluster_name", "restore");
-    if (server.major() >= 17) {
-      settings.put("event_triggers", "off"); // they can fire on a login
+    if (new ServerTraits(server.major()).hasLoginTriggers()) {
+      settings.put("event_triggers", "off");
     }
     settings.put("hba_file", server.directory().resolve(CopyServer.HBA).toString());
     settings.put("huge_pages", "off");

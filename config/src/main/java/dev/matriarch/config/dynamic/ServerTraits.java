@@ -89,6 +89,11 @@ public record ServerTraits(int major) {
     return major > 18 || (major == 18 && minor >= 3) || (major == 17 && minor >= 7);
   }
 
+  /** Whether an event trigger can fire on a login, and {@code event_triggers} exists. */
+  public boolean hasLoginTriggers() {
+    return major >= 17;
+  }
+
   /** The parameters that end a statement, a transaction or a session after some time. */
   public List<String> sessionTimeouts() {
     var names =

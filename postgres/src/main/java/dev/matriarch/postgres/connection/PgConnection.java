@@ -160,7 +160,10 @@ public record PgConnection(
   public Connection open(String applicationName, Duration statementTimeout) throws SQLException {
     var properties = properties(applicationName, statementTimeout.plus(NETWORK_GRACE));
     var major = own.flatMap(PgVersion::majorOf);
-    var settings = sessionSettings(major);
+    var settings =
+        own.isEmpty() && applicationName.equals(SHORT_JOB)
+            ? SessionSettings.forReader(new ServerTraits(ServerTraits.OLDEST))
+            : sessionSettings(major);
     settings.put("statement_timeout", Long.toString(statementTimeout.toMillis()));
     // Only a superuser may set this, and the monitoring connection always is one.
     if (applicationName.equals(HEARTBEAT)) {
@@ -171,7 +174,7 @@ public record PgConnection(
     PGProperty.PREPARE_THRESHOLD.set(properties, 1);
     var connection = connect(properties);
     if (major.isEmpty()) {
-      disableNewerTimeouts(connection, settings.keySet());
+      setRemaining(connection, settings.keySet());
     }
     return connection;
   }
@@ -214,21 +217,22 @@ public record PgConnection(
 
   /** A server refuses a login that sets a parameter of a later version. */
   private SortedMap<String, String> sessionSettings(Optional<Integer> major) {
-    var settings = SessionSettings.forQueries(new ServerTraits(major.orElse(ServerTraits.OLDEST)));
-    own.ifPresent(_ -> settings.putAll(SessionSettings.FOR_SUPERUSER));
-    return settings;
+    var traits = new ServerTraits(major.orElse(ServerTraits.OLDEST));
+    return own.isPresent()
+        ? SessionSettings.forSuperuser(traits)
+        : SessionSettings.forQueries(traits);
   }
 
   /**
-   * For a server whose version was not known before the login. Closes the connection on failure.
+   * Sets what could not be sent with the login, such as the timeouts of a version that was not
+   * known. Closes the connection on failure.
    */
-  private static void disableNewerTimeouts(Connection connection, Set<String> sent)
-      throws SQLException {
+  private static void setRemaining(Connection connection, Set<String> sent) throws SQLException {
     try (var statement = connection.createStatement()) {
       var server = new ServerTraits(connection.getMetaData().getDatabaseMajorVersion());
-      for (var name : server.sessionTimeouts()) {
-        if (!sent.contains(name)) {
-          statement.execute("SET %s = 0".formatted(name));
+      for (var setting : SessionSettings.forQueries(server).entrySet()) {
+        if (!sent.contains(setting.getKey())) {
+          statement.execute("SET %s = '%s'".formatted(setting.getKey(), setting.getValue()));
         }
       }
     } catch (SQLException e) {

@@ -13,8 +13,11 @@ import java.util.stream.Collectors;
  * the defaults of the server, the database and the role.
  *
  * <p>The JDBC driver sends {@code DateStyle} and {@code TimeZone} itself. {@code
- * synchronous_commit} is left alone because the agent reads from it what clients wait for; each
- * session that commits sets it.
+ * synchronous_commit} is left alone on the agent's own server, because the agent reads from it what
+ * clients wait for; each session that commits sets it.
+ *
+ * <p>The login itself commits if a login trigger writes. It must not wait for a synchronous
+ * standby, because the session may be the one that replaces or repairs that standby.
  */
 public final class SessionSettings {
   private static final Map<String, String> FOR_QUERIES =
@@ -39,16 +42,38 @@ public final class SessionSettings {
           Map.entry("jit", "off"),
           Map.entry("max_parallel_workers_per_gather", "0"));
 
-  /** Any other role that sends these is refused. */
-  static final Map<String, String> FOR_SUPERUSER =
-      Map.of("session_preload_libraries", "", "lc_messages", "C");
-
   private SessionSettings() {}
 
   /** For a session that runs SQL. */
   public static SortedMap<String, String> forQueries(ServerTraits server) {
     var settings = withoutTimeouts(server);
     settings.putAll(FOR_QUERIES);
+    return settings;
+  }
+
+  /** For the superuser. Any other role that sends these is refused. */
+  static SortedMap<String, String> forSuperuser(ServerTraits server) {
+    var settings = forQueries(server);
+    settings.put("session_preload_libraries", "");
+    settings.put("lc_messages", "C");
+    if (server.hasLoginTriggers()) {
+      settings.put("event_triggers", "off");
+    }
+    return settings;
+  }
+
+  /**
+   * For a session that only reads, as a role that may be unable to turn login triggers off. They
+   * can depend on the usual {@code search_path}, so the session must set it after the login.
+   */
+  public static SortedMap<String, String> forReader(ServerTraits server) {
+    var settings = withLocalCommits(forQueries(server));
+    settings.remove("search_path");
+    return settings;
+  }
+
+  private static SortedMap<String, String> withLocalCommits(SortedMap<String, String> settings) {
+    settings.put("synchronous_commit", "local");
     return settings;
   }
 
@@ -62,7 +87,7 @@ public final class SessionSettings {
   /** {@code PGOPTIONS} for another program that works on the server of this data directory. */
   public static String forProgram(Path dataDir) {
     var major = PgVersion.majorOf(dataDir).orElse(ServerTraits.OLDEST);
-    return options(withoutTimeouts(new ServerTraits(major)));
+    return options(withLocalCommits(withoutTimeouts(new ServerTraits(major))));
   }
 
   /** As the value of the connection parameter {@code options}. */

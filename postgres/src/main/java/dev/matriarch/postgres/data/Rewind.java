@@ -254,7 +254,7 @@ public record Rewind(
         "--source-server="
             + Conninfo.of(
                     source.server(), source.role(), PgConnection.SHORT_JOB, passFile, Conninfo.COPY)
-                .with(SessionSettings.forQueries(new ServerTraits(major)))
+                .with(SessionSettings.forReader(new ServerTraits(major)))
                 .format("postgres"));
     configFile.ifPresent(file -> argv.add("--config-file=" + file));
     if (archive == Archive.FOR_BOTH) {

@@ -1,6 +1,7 @@
 package dev.matriarch.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.conf.PgConf;
@@ -8,12 +9,14 @@ import dev.matriarch.postgres.conf.RuntimeDirectories;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.process.HbaTrial;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.StandbyNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,7 +34,9 @@ class StartCheckTest {
 
   @BeforeAll
   void start() throws Exception {
-    host = new TestHost("a");
+    // With such segments, PostgreSQL does not start with the default min_wal_size.
+    host =
+        new TestHost("a", TestPlace.directory("matriarch"), "", "initdb: [{wal-segsize: 64}]", "");
     var deadline = HostClock.bootMillis() + 600_000;
     PgFixture.assertDone(host.postgres.initialise(host.dynamic(), () -> deadline, _ -> {}));
     check = new StartCheck(host.postgres);
@@ -138,6 +143,30 @@ class StartCheckTest {
     } finally {
       Files.writeString(file, good);
     }
+  }
+
+  @Test
+  void aLineOfPgHbaIsTriedBeforeItIsAccepted() throws Exception {
+    assertThat(check.ofHba(host.dynamic(), withHba("host all all all scram-sha-256"))).isEmpty();
+    assertThat(check.ofHba(host.dynamic(), withHba("host all all all trust colour=red")))
+        .hasValueSatisfying(it -> assertThat(it).contains("line 1", "colour"));
+  }
+
+  @Test
+  void aTrialThatEndsBeforePgHbaIsLoadedHasNoVerdict() {
+    var trial =
+        new HbaTrial(
+            TestPrograms.BINARIES, OsUser.of(host.dataDir()), host.dataDir(), host.dataDir());
+
+    assertThatIOException()
+        .isThrownBy(
+            () -> trial.failure(List.of("nonsense"), Map.of("shared_preload_libraries", "gone")))
+        .withMessageContaining("could not access file \"gone\"");
+  }
+
+  private static DynamicSettings withHba(String line) {
+    return DynamicSettingsReader.read(Map.of("postgresql", Map.of("pg_hba", List.of(line))))
+        .settings();
   }
 
   private static DynamicSettings with(String name, String value) {

@@ -99,6 +99,10 @@ record KeptData(PostgresHost host, int major) {
                   programs.path("postgres")));
       argv.addAll(SINGLE_USER);
       argv.addAll(recordedSettings(programs, directory));
+      programs
+          .control(directory)
+          .walSizes()
+          .forEach((name, it) -> argv.add("--" + name + "=" + it));
       if (major >= FIRST_WITH_ORIGIN_LIMIT) {
         argv.add("--max_active_replication_origins=1000");
       }

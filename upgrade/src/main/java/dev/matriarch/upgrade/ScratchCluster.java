@@ -60,6 +60,7 @@ record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path
 
   void configure() throws IOException {
     var settings = new TreeMap<>(facts.settings());
+    settings.putAll(programs.control(directory).walSizes());
     // Only recent minor releases know it.
     if (settings.containsKey(PLUGINS)
         && !programs.run(work, "postgres", List.of("--describe-config")).contains(PLUGINS)) {

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Test;
 class KeptDataTest {
   @Test
   void theDataOfAStandbyGetsTheConfiguredPasswordsAndLosesOnlyObsoleteSlots() throws Exception {
-    try (var host = new TestHost("a", TestPlace.directory("matriarch-actors"), "", "")) {
+    // With such segments, PostgreSQL does not start with the default min_wal_size.
+    var initdb = "initdb: [{wal-segsize: 64}]";
+    try (var host = new TestHost("a", TestPlace.directory("matriarch-actors"), "", initdb, "")) {
       var postgres = host.postgres;
       LongSupplier deadline = () -> HostClock.bootMillis() + 600_000;
       assertDone(postgres.initialise(host.dynamic(), deadline, _ -> {}));

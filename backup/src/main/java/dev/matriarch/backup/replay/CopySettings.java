@@ -47,7 +47,7 @@ public record CopySettings(CopyServer server, DynamicSettings dynamic) {
   public SortedMap<String, String> plain() {
     var host = server.host();
     var managed = EffectiveParameters.of(dynamic, host.settings(), host.agent().scope());
-    var settings = new TreeMap<String, String>();
+    var settings = new TreeMap<>(server.control().walSizes());
     for (var name : INHERITED) {
       lookup(name)
           .with(managed)
@@ -96,7 +96,7 @@ public record CopySettings(CopyServer server, DynamicSettings dynamic) {
             : (Math.max(DEFAULT_BUFFER_BYTES, number("shared_buffers") * 8192 / 4) >> 20) + "MB");
     var room = server.directory().resolve("pg_wal").toFile().getUsableSpace() / 4;
     var wal = Math.max(WAL_BYTES, Math.min(number("max_wal_size") << 20, room));
-    settings.put("max_wal_size", (wal >> 20) + "MB");
+    settings.putAll(server.control().walSizes(wal));
     return settings;
   }
 

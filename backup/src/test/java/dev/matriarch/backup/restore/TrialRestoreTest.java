@@ -16,6 +16,7 @@ import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.backup.ExpectedWal;
@@ -76,6 +77,11 @@ class TrialRestoreTest {
     run("newest", "replayed");
   }
 
+  @Test
+  void aBackupWithLargeWalSegmentsIsTestedAndRestored() throws IOException {
+    run("newest", "large");
+  }
+
   /** pgBackRest and its configuration are found through the environment. */
   private void run(String version, String scenario) throws IOException {
     var program = TestPrograms.unpacked("pgbackrest", version);
@@ -104,7 +110,8 @@ class TrialRestoreTest {
               "a",
               Files.createDirectory(folder.resolve("data/a")),
               parameters,
-              "initdb: [{waldir: %s/wal/a}]".formatted(folder),
+              "initdb: [{waldir: %s/wal/a}, {wal-segsize: %d}]"
+                  .formatted(folder, arguments[1].equals("large") ? 64 : 16),
               "")) {
         var scenario = new Scenario(folder, host, new PgBackRest(host.postgres, "main"));
         scenario.start();
@@ -113,6 +120,7 @@ class TrialRestoreTest {
           case "abandoned" -> scenario.abandoned();
           case "isolated" -> scenario.isolated();
           case "replayed" -> scenario.replayed();
+          case "large" -> scenario.large();
           case "damaged" -> scenario.damaged();
           case "unchecksummed" -> scenario.unchecksummed();
           default -> throw new IllegalArgumentException(arguments[1]);
@@ -321,6 +329,27 @@ class TrialRestoreTest {
       assertThat(space.resolve("reused").resolve(version)).exists();
     }
 
+    private void large() throws Exception {
+      var backup = backUp();
+      fill("t", "pg_default", 1);
+      archive();
+      assertThat(test(backup, _ -> {})).isPresent();
+
+      var directory = new RestoreDirectory(host.postgres, plan(backup));
+      var server = new PrivateServer(host.postgres, plan(backup));
+      directory.copy(_ -> {});
+      try {
+        assertThat(server.recover(host.dynamic(), Optional.empty(), _ -> {})).isEmpty();
+        assertThat(server.open(host.dynamic())).isPresent();
+        try (var connection =
+            host.postgres.local().openBySocket(directory.path(), TestHost.PATIENCE)) {
+          assertThat(Sql.value(connection, "SELECT count(*) FROM public.t")).contains("128");
+        }
+      } finally {
+        server.stop();
+      }
+    }
+
     private void damaged() throws Exception {
       var backup = backUp();
       var segment = inRepository(archive());
@@ -357,13 +386,15 @@ class TrialRestoreTest {
 
     private Optional<String> test(Stanza.Backup backup, Consumer<String> progress)
         throws Exception {
-      var last = host.query("SELECT pg_walfile_name(pg_current_wal_insert_lsn() - (16 << 20))");
+      var bytes = ControlFile.read(host.dataDir()).orElseThrow().walSegmentBytes();
+      var last =
+          host.query("SELECT pg_walfile_name(pg_current_wal_insert_lsn() - %d)".formatted(bytes));
       var wal =
           new ExpectedWal(
               backup.firstSegment(),
               last,
               last,
-              16 << 20,
+              bytes,
               0,
               Optional.empty(),
               new TreeMap<>(),

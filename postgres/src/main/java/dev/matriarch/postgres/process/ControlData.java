@@ -39,6 +39,8 @@ public record ControlData(
     int walSegmentBytes,
     SortedMap<String, Integer> limits) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final long DEFAULT_MIN_WAL_BYTES = 80L << 20;
+  private static final long DEFAULT_MAX_WAL_BYTES = 1L << 30;
 
   /**
    * The state of the server when it last wrote its control file. The order is that of DBState, by
@@ -81,6 +83,25 @@ public record ControlData(
     return minimumRecoveryEnd
         .filter(it -> it.timeline() > checkpoint.timeline())
         .orElse(checkpoint);
+  }
+
+  /**
+   * For a server that runs without the cluster's configuration: {@code min_wal_size} and {@code
+   * max_wal_size}. PostgreSQL does not start unless both are at least two segments, which its
+   * defaults need not be.
+   */
+  public Map<String, String> walSizes() {
+    return walSizes(DEFAULT_MAX_WAL_BYTES);
+  }
+
+  /** As above, with another wish for {@code max_wal_size}. */
+  public Map<String, String> walSizes(long maxBytes) {
+    return Map.of(
+        "min_wal_size", walSize(DEFAULT_MIN_WAL_BYTES), "max_wal_size", walSize(maxBytes));
+  }
+
+  private String walSize(long bytes) {
+    return (Math.max(bytes, 2L * walSegmentBytes) >> 20) + "MB";
   }
 
   /** The name of the WAL file that holds this position on the checkpoint's timeline. */

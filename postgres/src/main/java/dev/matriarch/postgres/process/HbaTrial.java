@@ -33,9 +33,10 @@ public record HbaTrial(PgBinaries binaries, OsUser user, Path dataDir, Path conf
               + " (\\d+) of|LOG:  (could not open secondary .*)");
 
   /**
-   * Why PostgreSQL would not load the lines; empty if no reason is known.
+   * Why PostgreSQL would not load the lines; empty if it has loaded them.
    *
    * @param parameters those on which the lines depend
+   * @throws IOException also if the postmaster ends before it reads the lines
    */
   public Optional<String> failure(List<String> lines, Map<String, String> parameters)
       throws IOException {
@@ -70,8 +71,13 @@ public record HbaTrial(PgBinaries binaries, OsUser user, Path dataDir, Path conf
     }
   }
 
-  private Optional<String> run(Path directory, Path file, Map<String, String> parameters) {
+  private Optional<String> run(Path directory, Path file, Map<String, String> parameters)
+      throws IOException {
     var options = new TreeMap<>(parameters);
+    if (ControlData.read(binaries, user, dataDir)
+        instanceof ControlData.Reading.Read(var control)) {
+      options.putAll(control.walSizes());
+    }
     options.putAll(ParameterTrial.PLAIN_MESSAGES);
     options.putAll(
         Map.of(
@@ -93,8 +99,12 @@ public record HbaTrial(PgBinaries binaries, OsUser user, Path dataDir, Path conf
     options.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
     var log = new ConcurrentLinkedQueue<String>();
     var _ = PgCommand.of(user.switchTo(), argv).run(TIMEOUT, log::add);
-    if (log.stream().noneMatch(it -> it.startsWith("FATAL:  could not load"))) {
+    // The postmaster launches this process after it has loaded the lines.
+    if (log.stream().anyMatch(it -> it.startsWith("LOG:  startup process"))) {
       return Optional.empty();
+    }
+    if (log.stream().noneMatch(it -> it.startsWith("FATAL:  could not load"))) {
+      throw new IOException("could not try the lines of pg_hba: " + String.join(" | ", log));
     }
     return REJECTED
         .matcher(String.join("\n", log))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.SmallDisk;
+import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.trial.Trial;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +19,9 @@ import org.junit.jupiter.api.Test;
 /** The leader's agent is healthy and its PostgreSQL is running, but accepts no new connections. */
 @Tag("failover")
 class FrozenPostmasterTest {
+  /** A damaged standby is restarted first, and cloned if its logins still fail after this time. */
+  private static final Duration CLONE_BACKOFF = Duration.ofMinutes(1);
+
   private static final TestCluster CLUSTER =
       TestCluster.inQuorumMode("frozen-postmaster", 3, "commit_timeout", "2");
   private static final List<SmallDisk> DISKS = SmallDisk.underAll(CLUSTER);
@@ -100,6 +104,29 @@ class FrozenPostmasterTest {
           .contains(
               "nobody was let in for 2 s: PostgreSQL received a shutdown request from"
                   + " outside the agent");
+    }
+  }
+
+  /** The postmaster keeps running, and says that the databases do not exist. */
+  @Test
+  void deletedDatabaseFilesCauseAFailoverWithoutDataLoss() {
+    try (var trial = Trial.on(CLUSTER)) {
+      var old = CLUSTER.leader();
+      CLUSTER.awaitQuorum(old, 2);
+
+      var base = old.dataDir().resolve("base").toString();
+      OsProcess.require(List.of("sh", "-c", "rm -r \"$0\"/*", base));
+
+      var next = CLUSTER.awaitPrimary(CLUSTER.others(old), TestCluster.TIMEOUT);
+      assertThat(old.rest().get("/primary").ok()).isFalse();
+      trial.awaitRow();
+      assertThat(next.rest().get("/history").body()).contains("does not exist");
+      CLUSTER.await(
+          "a clone of " + old,
+          CLONE_BACKOFF.plus(TestCluster.TIMEOUT),
+          () -> CLUSTER.isHealthy(CLUSTER.nodes()));
+      trial.verify();
+      assertThat(CLUSTER.leader()).isEqualTo(next);
     }
   }
 

@@ -6,6 +6,7 @@ import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
@@ -13,6 +14,9 @@ import org.postgresql.util.ServerErrorMessage;
 final class LoginErrors {
 
   private static final int REASON_MAX = 200;
+
+  /** Such as {@code base/5}. Messages are translated, but paths are not. */
+  private static final Pattern DATA_PATH = Pattern.compile("\\b(base|global|pg_tblspc)/\\w");
 
   private LoginErrors() {}
 
@@ -34,9 +38,13 @@ final class LoginErrors {
         return LoginFault.SILENT;
       }
     }
-    var sourceFile =
-        Optional.ofNullable(e instanceof PSQLException it ? it.getServerErrorMessage() : null)
-            .map(ServerErrorMessage::getFile);
-    return LoginFault.of(Objects.requireNonNullElse(e.getSQLState(), ""), sourceFile.orElse(""));
+    var error =
+        Optional.ofNullable(e instanceof PSQLException it ? it.getServerErrorMessage() : null);
+    return LoginFault.of(
+        Objects.requireNonNullElse(e.getSQLState(), ""),
+        error.map(ServerErrorMessage::getFile).orElse(""),
+        error
+            .filter(it -> DATA_PATH.matcher(it.getMessage() + " " + it.getDetail()).find())
+            .isPresent());
   }
 }

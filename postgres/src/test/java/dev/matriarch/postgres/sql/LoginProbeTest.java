@@ -7,6 +7,7 @@ import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.PgStop;
@@ -16,8 +17,10 @@ import dev.matriarch.protocol.postgres.LoginAnswer;
 import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Files;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -94,6 +97,30 @@ class LoginProbeTest {
       }
       assertThat(attempt(server, instance.primary().postmaster()).fault())
           .contains(LoginFault.DAMAGED);
+    }
+  }
+
+  @Test
+  void missingDatabaseFilesAreAnOutageButADroppedDatabaseIsNot() throws Exception {
+    try (var instance = TestInstance.create()) {
+      var postmaster = instance.primary().postmaster();
+      var server = as("postgres", instance);
+      instance.execute("CREATE DATABASE gone");
+      instance.execute("DROP DATABASE gone");
+      assertThat(attempt(server.in("gone"), postmaster).fault()).contains(LoginFault.REFUSED);
+      instance.execute("CREATE ROLE app LOGIN; REVOKE CONNECT ON DATABASE postgres FROM PUBLIC");
+      assertThat(attempt(as("app", instance), postmaster).fault()).contains(LoginFault.REFUSED);
+
+      var directory =
+          instance.dataDir.resolve(
+              instance.query("SELECT 'base/' || oid FROM pg_database WHERE datname = 'postgres'"));
+      Files.setPosixFilePermissions(directory, Set.of());
+      assertThat(attempt(server, postmaster).fault()).contains(LoginFault.BROKEN);
+      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+      DurableFiles.deleteContent(directory);
+      assertThat(attempt(server, postmaster).fault()).contains(LoginFault.DAMAGED);
+      Files.delete(directory);
+      assertThat(attempt(server, postmaster).fault()).contains(LoginFault.DAMAGED);
     }
   }
 

@@ -22,7 +22,7 @@ public enum LoginFault {
   /** An internal error, as after its shared memory was removed. */
   BROKEN,
 
-  /** A catalog that each session reads is damaged. */
+  /** A file that each session reads is damaged or missing. */
   DAMAGED;
 
   /**
@@ -30,13 +30,17 @@ public enum LoginFault {
    *
    * @param sourceFile the server's source file that raised it. One code covers every missing file,
    *     and messages are translated
+   * @param namesPath whether it names a file or directory of the data. A lost or inaccessible one
+   *     has the same code as a dropped database or a revoked privilege, which all members share
    */
-  public static LoginFault of(String sqlState, String sourceFile) {
+  public static LoginFault of(String sqlState, String sourceFile, boolean namesPath) {
     return switch (sqlState) {
       case "53100" -> DISK_FULL;
       case "57014" -> SILENT;
       case "08004" -> REFUSED;
       case "XX001", "XX002" -> DAMAGED;
+      case "3D000", "22023" -> namesPath ? DAMAGED : REFUSED;
+      case "42501" -> namesPath ? BROKEN : REFUSED;
       case "58P01" ->
           switch (sourceFile) {
             case "dfmgr.c" -> MISSING_LIBRARY;

@@ -16,6 +16,7 @@ import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.ParameterTrial;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.sql.Roles;
@@ -319,6 +320,8 @@ public record ClusterBootstrap(PostgresHost host) {
     // PostgreSQL requires a restore_command. With this one, recovery ends with the WAL in the
     // backup.
     parameters.putIfAbsent(PgConf.RESTORE_COMMAND, "false");
+    parameters.computeIfPresent(
+        PgConf.RESTORE_COMMAND, (_, it) -> ArchiveCommands.withFatalStatus(it));
     parameters.putIfAbsent("recovery_target_timeline", "latest");
     return parameters;
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.sync.StandbyNames;
 import java.io.IOException;
@@ -196,6 +197,17 @@ class ClusterBootstrapTest {
             it ->
                 assertThat(it.reason())
                     .contains("recovery ended before configured recovery target was reached"));
+  }
+
+  /** As the backup of a standby has it. */
+  @Test
+  void aStandbysCommandDoesNotTurnAnUnreachableArchiveIntoTheEndOfTheWal() throws Exception {
+    var command = ArchiveCommands.cancelableRestore("test %f != 00000002.history || exit 255; cp");
+    var host = host("b", "", method(copying(), "").replace(": cp ", ": " + command + " "));
+
+    assertThat(host.postgres.restore(host.dynamic()))
+        .isInstanceOfSatisfying(
+            Outcome.Failed.class, it -> assertThat(it.reason()).contains("exit code 255"));
   }
 
   @Test

@@ -226,8 +226,8 @@ final class ChecksTest {
                         "archive_mode",
                         "on",
                         "restore_command",
-                        "trap 'exit 1' USR1; case %f in *.history) exit 1;; esac;"
-                            + " no-such-program %f %p")),
+                        "trap 'exit 1' USR1; trap 'exit $(($?>0))' EXIT; case %f in *.history) exit"
+                            + " 1;; esac; no-such-program %f %p")),
                 Status.ERROR))
         .satisfiesExactly(
             it -> assertThat(it).contains("archive_command is empty"),

@@ -25,9 +25,9 @@ public final class RestoreCommandSetting {
 
   /**
    * Before version 16, PostgreSQL truncates the expanded command at 1,023 bytes. The rest is for
-   * the agent's trap.
+   * the agent's traps.
    */
-  private static final int BYTES_MAX = 990;
+  private static final int BYTES_MAX = 970;
 
   /** In the data directory, where PostgreSQL runs the command. */
   private static final String LIMIT_SCRIPT = "matriarch.restore-limit";

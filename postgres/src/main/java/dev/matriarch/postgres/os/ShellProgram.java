@@ -11,12 +11,12 @@ public final class ShellProgram {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * Matches the program after the trap and the checks that the agent prepends. Other shell syntax,
+   * Matches the program after the traps and the checks that the agent prepends. Other shell syntax,
    * such as a variable, is not checked.
    */
   private static final Pattern PROGRAM =
       Pattern.compile(
-          "\\s*(?:trap '[^']*' USR1; (?:case %f in .*?;; esac;"
+          "\\s*(?:(?:trap '[^']*' \\w+; )+(?:case %f in .*?;; esac;"
               + " )*)?(/[\\w./+-]+|[\\w.+-]+)(?:\\s|$)");
 
   private ShellProgram() {}

@@ -15,8 +15,11 @@ import org.slf4j.LoggerFactory;
  * them without a time limit.
  *
  * <p>A standby shuts down if a signal terminates its {@code restore_command} or {@code
- * recovery_end_command}. So these two begin with a trap, which turns a cancellation into an
- * ordinary failure. A command without the trap is never canceled.
+ * recovery_end_command}, or if their exit status is above 125. So these two begin with traps, which
+ * turn both into an ordinary failure. A command without them is never canceled.
+ *
+ * <p>The traps are only for standbys, which ask again or stream. A recovery to a target would take
+ * an ordinary failure for the end of the WAL.
  */
 public final class ArchiveCommands {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveCommands.class);
@@ -25,6 +28,8 @@ public final class ArchiveCommands {
   private static final String RESTORE_TRAP = "trap 'exit 1' USR1; ";
 
   private static final String END_TRAP = "trap 'exit 2' USR1; ";
+
+  private static final String STATUS_TRAP = "trap 'exit $(($?>0))' EXIT; ";
 
   private static final Duration STOP_PATIENCE = Duration.ofSeconds(5);
 
@@ -43,8 +48,14 @@ public final class ArchiveCommands {
     return trapped(END_TRAP, command);
   }
 
+  /** For a recovery that ends with the archive. A standby's backup has the standby's command. */
+  public static String withFatalStatus(String restoreCommand) {
+    return restoreCommand.replace(STATUS_TRAP, "");
+  }
+
   private static String trapped(String trap, String command) {
-    return command.isBlank() || command.startsWith(trap) ? command : trap + command;
+    var traps = trap + STATUS_TRAP;
+    return command.isBlank() || command.startsWith(traps) ? command : traps + command;
   }
 
   /**

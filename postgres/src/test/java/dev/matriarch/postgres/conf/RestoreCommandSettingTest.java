@@ -109,7 +109,7 @@ class RestoreCommandSettingTest {
                 "exit " + DONE, new RestoreLimit(newest, history, true), 1, SEGMENT_BYTES, data)
             .replace("%f", "%08X%08X%08X".formatted(timeline, segment / 256, segment % 256));
 
-    assertThat(command).hasSizeLessThan(990);
+    assertThat(command).hasSizeLessThan(970);
     var shell = new ProcessBuilder("/bin/sh", "-c", command).directory(data.toFile()).start();
     assertThat(shell.waitFor()).isEqualTo(comes ? DONE : 1);
   }

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
@@ -92,6 +94,22 @@ class ArchiveCommandsTest {
     ArchiveCommands.cancelEnd(startup, Duration.ZERO);
 
     assertThat(promotion.get()).isInstanceOf(Promote.Result.Promoted.class);
+  }
+
+  /** 255 is ssh's status without its host. PostgreSQL treats all above 125 as fatal. */
+  @ParameterizedTest
+  @ValueSource(strings = {"exit 255", "no-such-program", "sh -c 'kill -9 $$'"})
+  void aStandbyStreamsAndIsPromotedThoughItsCommandsFail(String command) throws Exception {
+    var b = fixture.copy("b", a);
+    b.follow(a);
+    b.configure(
+        "restore_command = " + ParameterText.quote(ArchiveCommands.cancelableRestore(command)),
+        "recovery_end_command = " + ParameterText.quote(ArchiveCommands.cancelableEnd(command)));
+
+    b.start();
+
+    PgFixture.awaitStreaming(b, a);
+    assertThat(b.promote(1, 2)).isInstanceOf(Promote.Result.Promoted.class);
   }
 
   /** From PostgreSQL 19 on, the server itself would. */

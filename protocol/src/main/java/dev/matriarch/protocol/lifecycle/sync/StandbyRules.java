@@ -1,11 +1,13 @@
 package dev.matriarch.protocol.lifecycle.sync;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress.Absence;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.CascadeRules;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
@@ -41,18 +43,26 @@ public final class StandbyRules {
             new SyncView.Standby(member, false, false, Lsn.ZERO, Optional.of(turn.now), Tags.NONE));
       }
     }
-    var unanswered = new HashMap<Incarnation, Duration>();
+    var absences = new HashMap<Incarnation, Absence>();
+    var end = node.postgres().primary().map(InstanceStatus.Primary::flushed).orElse(Lsn.ZERO);
     rows.replaceAll(row -> {
       var data = row.incarnation();
       var since = Optional.<Duration>empty();
+      var before = Optional.ofNullable(node.sync().absences().get(data));
       if (!row.streaming()
           || omitted.contains(data)
           || row.suspectedSince().isPresent()
           || !node.election().present().nodes().contains(data.node())) {
-        var first = node.sync().unansweredSince().getOrDefault(data, turn.now);
-        unanswered.put(data, first);
+        var absence = before.orElseGet(() -> new Absence(turn.now, end));
+        var first = absence.since();
+        absences.put(data, absence);
         since =
             Optional.of(row.suspectedSince().filter(it -> it.compareTo(first) < 0).orElse(first));
+      } else if (before.filter(it -> row.confirmed().compareTo(it.owed()) < 0).isPresent()) {
+        absences.put(data, before.get());
+        // Once commits have stopped waiting for it, being connected does not bring it back.
+        var timeout = node.dynamic().synchronous().catchUpTimeout();
+        since = before.map(Absence::since).filter(it -> turn.now.minus(it).compareTo(timeout) >= 0);
       }
       return new SyncView.Standby(
           data,
@@ -62,7 +72,7 @@ public final class StandbyRules {
           since,
           tags(node, data.node()));
     });
-    turn.sync = turn.sync.with(Map.copyOf(unanswered), turn.sync.settled());
+    turn.sync = turn.sync.with(Map.copyOf(absences), turn.sync.settled());
     return rows;
   }
 

@@ -112,7 +112,7 @@ public final class SyncRules {
     var node = turn.node();
     var lease = managed(node);
     turn.sync =
-        turn.sync.with(node.holdsLease() ? turn.sync.unansweredSince() : Map.of(), lease.isEmpty());
+        turn.sync.with(node.holdsLease() ? turn.sync.absences() : Map.of(), lease.isEmpty());
     if (!node.holdsLease()) {
       // A late reply to a heartbeat can renew the lease of the same leadership.
       turn.sync =
@@ -179,8 +179,7 @@ public final class SyncRules {
     turn.emit(new NodeEffect.SyncPlanned(step, me));
     turn.sync =
         turn.sync.with(
-            turn.sync.unansweredSince(),
-            step instanceof SyncStep.Nothing && !proposed && !suspects);
+            turn.sync.absences(), step instanceof SyncStep.Nothing && !proposed && !suspects);
     switch (step) {
       case SyncStep.ProposeRecord(var next, _) -> propose(turn, lease, next);
       case SyncStep.SetPostgres(var setting, _) -> apply(turn, setting);

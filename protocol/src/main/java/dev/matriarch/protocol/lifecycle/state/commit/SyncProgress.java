@@ -19,7 +19,7 @@ import java.util.Set;
  *
  * @param waitsFor for whom the commits of the local primary wait, if known
  * @param proposal a change of the record that is not in it yet
- * @param unansweredSince since when standbys have not streamed, or their agents have not answered
+ * @param absences of the standbys that have not streamed, or whose agents have not answered
  * @param catchUps the progress of standbys that cannot confirm commits yet
  * @param mismatches the names under which more servers stream than their members report
  * @param settled no change is in progress, and no standby is about to leave the set
@@ -27,7 +27,7 @@ import java.util.Set;
 public record SyncProgress(
     Optional<SyncView.Postgres> waitsFor,
     Optional<Proposal> proposal,
-    Map<Incarnation, Duration> unansweredSince,
+    Map<Incarnation, Absence> absences,
     Map<NodeId, CatchUp> catchUps,
     Map<Incarnation, Mismatch> mismatches,
     Proofs proofs,
@@ -76,6 +76,14 @@ public record SyncProgress(
    */
   public record CatchUp(Optional<Lsn> replayed, Duration stallsAt) {}
 
+  /**
+   * The time for which a standby is of no use to commits. A reconnection alone does not end it,
+   * because a server in a crash loop reconnects each time.
+   *
+   * @param owed the end of the primary's WAL when it began. It ends when the standby confirms that
+   */
+  public record Absence(Duration since, Lsn owed) {}
+
   /** When a member's report first and last contradicted the primary's connections. */
   public record Mismatch(Duration since, Duration reportedAt) {}
 
@@ -99,36 +107,35 @@ public record SyncProgress(
 
   public SyncProgress waitingFor(Optional<SyncView.Postgres> standbys) {
     return new SyncProgress(
-        standbys, proposal, unansweredSince, catchUps, mismatches, proofs, settled, pace);
+        standbys, proposal, absences, catchUps, mismatches, proofs, settled, pace);
   }
 
   public SyncProgress proposing(Optional<Proposal> change) {
     return new SyncProgress(
-        waitsFor, change, unansweredSince, catchUps, mismatches, proofs, settled, pace);
+        waitsFor, change, absences, catchUps, mismatches, proofs, settled, pace);
   }
 
-  public SyncProgress with(Map<Incarnation, Duration> unanswered, boolean isSettled) {
+  public SyncProgress with(Map<Incarnation, Absence> absent, boolean isSettled) {
     return new SyncProgress(
-        waitsFor, proposal, unanswered, catchUps, mismatches, proofs, isSettled, pace);
+        waitsFor, proposal, absent, catchUps, mismatches, proofs, isSettled, pace);
   }
 
   public SyncProgress with(Pace next) {
     return new SyncProgress(
-        waitsFor, proposal, unansweredSince, catchUps, mismatches, proofs, settled, next);
+        waitsFor, proposal, absences, catchUps, mismatches, proofs, settled, next);
   }
 
   public SyncProgress catchingUp(Map<NodeId, CatchUp> standbys) {
     return new SyncProgress(
-        waitsFor, proposal, unansweredSince, standbys, mismatches, proofs, settled, pace);
+        waitsFor, proposal, absences, standbys, mismatches, proofs, settled, pace);
   }
 
   public SyncProgress mismatching(Map<Incarnation, Mismatch> names) {
-    return new SyncProgress(
-        waitsFor, proposal, unansweredSince, catchUps, names, proofs, settled, pace);
+    return new SyncProgress(waitsFor, proposal, absences, catchUps, names, proofs, settled, pace);
   }
 
   public SyncProgress with(Proofs next) {
     return new SyncProgress(
-        waitsFor, proposal, unansweredSince, catchUps, mismatches, next, settled, pace);
+        waitsFor, proposal, absences, catchUps, mismatches, next, settled, pace);
   }
 }

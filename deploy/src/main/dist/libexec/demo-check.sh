@@ -1,16 +1,14 @@
 # shellcheck shell=bash
-# Sourced by libexec/demo: the steps of --check. Uses home, folder, nodes, rounds, pgbouncer, route, in_front, and demo-routes.sh.
+# Sourced by libexec/demo: the steps of --check. Uses home, folder, nodes, rounds, route, in_front, and demo-routes.sh.
 # shellcheck disable=SC2154
 
 run_check() {
-  [[ $route != pooled ]] || await_that 'the standbys and PgBouncer' is_ready_for_switchover
-  if [[ -n $pgbouncer ]]; then
+  if [[ $route == pooled ]]; then
     check_switchovers "$rounds"
     return
   fi
   await_that 'the JDBC URL' save_dsn jdbc --dbname postgres
   in_front "$home/bin/matriarch" demo-check --dir "$folder" --rounds "$rounds"
-  [[ $route != pooled ]] || check_switchovers 1
 }
 
 # Whether both standbys are synchronous, and each PgBouncer routes to the primary.

@@ -11,18 +11,18 @@ usage: demo [--check] [--rounds N] [--keep] [--pgbouncer] [--postgresql MAJOR] [
 Starts a three-member cluster on this machine, and shows its status and its connection string until Ctrl-C. Must run as
 root; PostgreSQL runs as user postgres. HAProxy listens on these ports of 127.0.0.1:
 
-  5002 and 54323  the members' PgBouncers, for applications
-  5000 and 54320  the primary, for migrations
+  5000 and 54320  the primary, for applications
   5003 and 54324  the replicas, or else the primary, for reads
   5001 and 54321  only the replicas
 
-If a port is in use, or PgBouncer or HAProxy is not installed, the demo says so and runs without it.
+If a port is in use, or HAProxy is not installed, the demo says so and runs without it.
 
-  --check      run non-interactively: kill the primary repeatedly while writing rows, and check for lost rows; then run
-               pgbench through a switchover, in which no transaction may fail; the exit status is 0 only if both passed
+  --check      run non-interactively: kill the primary repeatedly while writing rows, and check for lost rows; the exit
+               status is 0 only if none was lost
   --rounds N   the number of times --check kills the primary (default: 2)
   --keep       keep the demo directory after a successful --check
-  --pgbouncer  require PgBouncer and HAProxy; --check then runs N switchovers, and kills nothing
+  --pgbouncer  also pool pgbench's database with PgBouncer, on the ports 5002 and 54323; --check then kills nothing, but
+               runs pgbench through N switchovers, in which no transaction may fail
   --postgresql MAJOR
                the PostgreSQL version, 13 to 19 (default: the newest installed)
   --dir DIR    the demo directory; that of an earlier demo is reused (default: a new directory in /tmp)

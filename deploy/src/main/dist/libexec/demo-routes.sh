@@ -13,17 +13,16 @@ await_that() {
   done
 }
 
-# Sets route to pooled, or to what the installed programs allow: direct (HAProxy alone) or list (the driver finds the primary).
+# Sets route to direct, to pooled on request, or without HAProxy to list (the driver finds the primary).
 choose_route() {
-  route=pooled
+  route=direct
   if ! haproxy -v &>/dev/null; then
     [[ -z $pgbouncer ]] || die 'haproxy is not installed' 2
-    say 'warning: HAProxy is not installed. Clients use a list of the members instead, and get errors in a switchover.'
+    say 'warning: HAProxy is not installed. Clients use a list of the members instead.'
     route=list
-  elif ! has_usable_pgbouncer; then
-    [[ -z $pgbouncer ]] || die 'PgBouncer 1.18 or later is not installed' 2
-    say 'warning: PgBouncer 1.18 or later is not installed. HAProxy leads directly to PostgreSQL, so clients get errors in a switchover.'
-    route=direct
+  elif [[ -n $pgbouncer ]]; then
+    has_usable_pgbouncer || die 'PgBouncer 1.18 or later is not installed' 2
+    route=pooled
   fi
 }
 
@@ -36,9 +35,14 @@ prepare_route() {
 
 # Runs after they have started, because the cluster itself prints HAProxy's configuration and the connection string.
 open_route() {
+  local database=()
   set_property route "$route"
   [[ $route == list ]] || start_haproxy
-  await_that 'the addresses of all members' save_dsn libpq
+  if [[ $route == pooled ]]; then
+    await_that 'the leader' "$folder/matriarch" edit-config --force --quiet --set 'pgbouncer.databases={demo_pgbench: ""}' >/dev/null
+    database=(--dbname demo_pgbench)
+  fi
+  await_that 'the addresses of all members' save_dsn libpq "${database[@]}"
   write_clients
 }
 
@@ -106,7 +110,7 @@ run_haproxy() {
 save_dsn() {
   local text usual=5000
   if [[ $route == list ]]; then
-    text=$("$folder/matriarch" dsn --for "$@") && [[ $text == *127.0.0.1*127.0.0.1*127.0.0.1* ]] || return
+    text=$("$folder/matriarch" dsn --for "$@" --route host-list) && [[ $text == *127.0.0.1*127.0.0.1*127.0.0.1* ]] || return
   else
     [[ $route != pooled ]] || usual=5002
     text=$("$folder/matriarch" dsn --for "$@" --route "$route") || return
@@ -115,7 +119,7 @@ save_dsn() {
   set_property "dsn.$1" "$text"
 }
 
-# psql is for administration, and bypasses PgBouncer. pgbench logs in as an ordinary role, as an application does.
+# psql is for administration, and never uses PgBouncer. pgbench logs in as an ordinary role, as an application does.
 write_clients() {
   local node pgbench hosts=127.0.0.1 ports attributes=any
   if [[ $route == list ]]; then

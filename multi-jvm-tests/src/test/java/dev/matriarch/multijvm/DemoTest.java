@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,20 +23,20 @@ class DemoTest {
   @TempDir private Path directory = Path.of("");
 
   @Test
-  void theDemoUsesPgBouncerAndContinuesWithoutItOnAnotherPort() throws Exception {
-    assertThat(check())
-        .contains("lost: 0", "switching over", "failed: 0")
+  void theDemoPoolsOnlyOnRequestAndAvoidsAPortThatIsInUse() throws Exception {
+    assertThat(check("--pgbouncer"))
+        .contains("switching over", "failed: 0")
         .doesNotContain("warning");
-    assertThat(properties()).containsPattern("dsn.libpq=host=127.0.0.1 port=(5002|543\\d\\d)\n");
+    assertThat(properties()).containsPattern("dsn.libpq=host=127.0.0.1 port=(5002|543\\d\\d) ");
 
-    replace("pgbouncer", "echo PgBouncer 1.16.1");
     try (var other = new ServerSocket()) {
       occupy(other, 5000);
-      assertThat(check())
-          .contains("PgBouncer 1.18 or later is not installed", "port 5000 is in use", "lost: 0")
-          .doesNotContain("switching over");
+      assertThat(check()).contains("port 5000 is in use", "lost: 0").doesNotContain("warning");
     }
-    assertThat(properties()).containsPattern("dsn.libpq=host=127.0.0.1 port=543\\d\\d\n");
+    assertThat(properties())
+        .contains("route=direct")
+        .containsPattern("dsn.libpq=host=127.0.0.1 port=543\\d\\d\n");
+    assertThat(directory.resolve("node1/pgbouncer.ini")).doesNotExist();
   }
 
   @Test
@@ -64,13 +65,14 @@ class DemoTest {
   }
 
   /** Returns the output of a check that has passed. */
-  private String check() throws IOException, InterruptedException {
+  private String check(String... options) throws IOException, InterruptedException {
     var demo = Distribution.program().resolveSibling("../libexec/demo").toString();
     var output = scratch.resolve("output");
     var builder =
         new ProcessBuilder(demo, "--check", "--rounds", "1", "--dir", directory.toString())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile());
+    builder.command().addAll(List.of(options));
     builder.environment().put("MATRIARCH_CACHE_DIR", Distribution.CACHE.toString());
     builder.environment().merge("PATH", scratch + ":", (path, ours) -> ours + path);
     var process = builder.start();

@@ -34,7 +34,7 @@ public final class DemoCheckCommand implements Callable<Integer> {
   private static final long LAG_MAX_BYTES = 1048576;
   private static final Duration CATCH_UP = Duration.ofSeconds(20);
 
-  /** Without a primary HAProxy refuses within microseconds, so a retry needs a pause. */
+  /** A host list fails within microseconds without a primary, so a retry needs a pause. */
   private static final RowWriter.Plan WRITER =
       new RowWriter.Plan("demo", Duration.ofSeconds(3), Duration.ofMillis(1), Duration.ofMillis(5));
 

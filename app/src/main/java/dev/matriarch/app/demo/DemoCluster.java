@@ -30,7 +30,7 @@ record DemoCluster(
     String password,
     List<DemoNode> nodes) {
 
-  /** How applications reach the primary, which depends on the installed programs. */
+  /** How applications reach the primary, which depends on an option and on HAProxy. */
   sealed interface Route {
     /** Through HAProxy and PgBouncer; HAProxy's other ports bypass PgBouncer. */
     record Pooled(int directPort, int readPort) implements Route {}

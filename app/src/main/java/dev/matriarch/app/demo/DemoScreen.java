@@ -94,16 +94,16 @@ final class DemoScreen {
             "./pgbench &",
             cluster.route() instanceof Route.Pooled
                 ? "no transaction of pgbench fails"
-                : "without PgBouncer, pgbench fails");
+                : "ends open sessions; new ones wait");
   }
 
   private static String describe(Route route) {
     return switch (route) {
       case Route.Pooled(var direct, var read) ->
-          "Applications use HAProxy and PgBouncer (migrations: port %d, reads: %d):"
+          "pgbench uses PgBouncer (other applications: port %d, reads: %d):"
               .formatted(direct, read);
       case Route.Direct(var read) ->
-          "PgBouncer is not installed. Applications use HAProxy alone (reads: %d):".formatted(read);
+          "Applications connect through HAProxy (reads: port %d):".formatted(read);
       case Route.HostList() -> "HAProxy is not installed. Applications use a list of the members:";
     };
   }

@@ -81,7 +81,7 @@ final class DatabaseList {
 
   /** A PgBouncer that has restarted may have another version. */
   synchronized void retryRejected() {
-    tried = tried.filter(it -> it.equals(chosen));
+    tried = tried.filter(_ -> problems.about(SUBJECT).isEmpty());
   }
 
   /** For a PgBouncer that is no longer controlled. It does not block. */

@@ -38,8 +38,11 @@ class PoolLimitsTest {
     try (var server = start(version)) {
       assertThat(pooledDatabase(server, "postgres")).isEqualTo("postgres");
 
-      server.apply(pooling(NAMED));
-      TestHost.eventually("the entries are loaded", () -> hasLimits(server));
+      try (var connected = connect(server, server.port, "bert", "shop")) {
+        server.apply(pooling(NAMED));
+        TestHost.eventually("the entries are loaded", () -> hasLimits(server));
+        assertThat(Sql.value(connected, "SELECT current_database()")).contains("shop");
+      }
       assertThat(pooledDatabase(server, "shop")).isEqualTo("shop");
       assertRefused(server, "postgres");
       assertRefused(server, "matriarch");
@@ -129,7 +132,7 @@ class PoolLimitsTest {
 
   private static boolean hasLimits(PooledServer server) throws Exception {
     try (var console = server.console()) {
-      return !console.run("SHOW DATABASES", it -> "shop".equals(it.get("name"))).isEmpty();
+      return !console.run("SHOW DATABASES", it -> "blog".equals(it.get("name"))).isEmpty();
     }
   }
 

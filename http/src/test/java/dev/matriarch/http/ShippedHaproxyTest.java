@@ -339,7 +339,6 @@ class ShippedHaproxyTest {
 
   @Test
   void neitherAnAbandonedConnectionNorACancelRequestIsDeliveredLater() throws Exception {
-    assertThat(send(DIRECT, CANCEL).getInputStream().read()).isEqualTo(1);
     member(1).show(renewed(Views.leader().draining()));
     awaitRoute(DIRECT, "");
     // The check "alive" would add connections of its own while there are readers.
@@ -362,6 +361,17 @@ class ShippedHaproxyTest {
     assertThat(patient.getInputStream().read()).isEqualTo(1);
     settle();
     assertThat(member(1).postgresConnections()).isEqualTo(before + 1);
+  }
+
+  @Test
+  void aCancelRequestArrivesAlthoughItsClientClosesAtOnce() throws Exception {
+    settle();
+    var before = member(1).postgresConnections();
+    for (var i = 0; i < 20; i++) {
+      send(DIRECT, CANCEL).close();
+    }
+
+    await("the cancel requests", before + 20, member(1)::postgresConnections);
   }
 
   @Test

@@ -43,9 +43,10 @@ final class HealthTable {
       if (snapshot.filter(it -> drainsReaders(path, query, it)).isPresent()) {
         return DRAIN;
       }
+      var isOfPrimary = HealthCheck.of(path).equals(Optional.of(HealthCheck.PRIMARY));
       var drains =
           snapshot
-              .filter(it -> it.mayBeReplaced(Duration.ZERO) || isAboutToStop(path, it))
+              .filter(it -> it.mayBeReplaced(Duration.ZERO) || (isOfPrimary && isAboutToStop(it)))
               .isPresent();
       return healthy && drains ? DRAIN : Answer.code(healthy);
     }
@@ -64,12 +65,13 @@ final class HealthTable {
                 || passes.test("/standby-leader")));
   }
 
-  private static boolean isAboutToStop(String path, NodeSnapshot snapshot) {
-    return snapshot.view().detail().draining()
-        && snapshot.holdsLock()
-        && HealthCheck.of(path)
-            .filter(it -> it == HealthCheck.PRIMARY || it == HealthCheck.READ_ONLY)
-            .isPresent();
+  private static boolean isAboutToStop(NodeSnapshot snapshot) {
+    return snapshot.view().detail().draining() && snapshot.holdsLock();
+  }
+
+  /** A load balancer would take a leader that only fails {@code /primary} for a standby. */
+  private static boolean readsAsLeader(Query query, NodeSnapshot snapshot) {
+    return servesAsLeader(snapshot) && !(isSet(query, "current") && isAboutToStop(snapshot));
   }
 
   /** A standby that is in maintenance or late fails its check, but may keep its sessions. */
@@ -130,7 +132,8 @@ final class HealthTable {
               && (!isSet(query, "promoted") || isPromoted(snapshot));
       case REPLICA -> isReplica(query, snapshot) && tagsMatch(query, snapshot);
       case READ_ONLY ->
-          (servesAsLeader(snapshot) || isReplica(query, snapshot)) && tagsMatch(query, snapshot);
+          (readsAsLeader(query, snapshot) || isReplica(query, snapshot))
+              && tagsMatch(query, snapshot);
       case HEALTH -> serves(snapshot) && tagsMatch(query, snapshot);
       case SYNC -> inPart(SyncPart.SYNC, query, snapshot) && tagsMatch(query, snapshot);
       case QUORUM -> inPart(SyncPart.QUORUM, query, snapshot) && tagsMatch(query, snapshot);

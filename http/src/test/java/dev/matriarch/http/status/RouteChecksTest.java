@@ -57,7 +57,8 @@ class RouteChecksTest {
     var leader = Views.leader().draining();
 
     assertThat(status(leader, "/primary", "drain=true&promoted=true")).isEqualTo(404);
-    assertThat(status(leader, "/read-only", CURRENT)).isEqualTo(404);
+    assertThat(status(leader, "/read-only", "current=true")).isEqualTo(503);
+    assertThat(status(leader, "/read-only", "")).isEqualTo(200);
     assertThat(status(leader, "/primary", "")).isEqualTo(200);
     assertThat(routes(leader)).isEqualTo("pgbouncer 200, replica 503, cut-off 503");
   }

@@ -3,6 +3,7 @@ package dev.matriarch.actors;
 import com.fasterxml.jackson.core.type.TypeReference;
 import dev.matriarch.actors.link.PendingCalls;
 import dev.matriarch.actors.settings.ClusterTrial;
+import dev.matriarch.actors.settings.CollationComparison;
 import dev.matriarch.actors.settings.LeaderComparison;
 import dev.matriarch.actors.settings.MemberTrial;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -69,7 +70,11 @@ public final class SettingsExchange implements ClusterTrial.Others {
   private final Function<NodeId, Optional<ActorRef<Command>>> peers;
   private final Optional<PostgresHost> host;
   private final Supplier<Optional<NodeView>> view;
+  private final Optional<CollationComparison> collations;
   private final PendingCalls<Long, Reply> calls = PendingCalls.numbered();
+
+  /** The start of the server whose collations were stored as the leader's. */
+  private volatile Optional<String> ledSince = Optional.empty();
 
   SettingsExchange(
       NodeId self,
@@ -80,6 +85,7 @@ public final class SettingsExchange implements ClusterTrial.Others {
     this.peers = peers;
     this.host = host;
     this.view = view;
+    collations = host.map(CollationComparison::new);
   }
 
   Behavior<Command> behavior(Problems problems) {
@@ -105,10 +111,9 @@ public final class SettingsExchange implements ClusterTrial.Others {
                           ? last
                           : BackgroundTask.start("server-profile", () -> send(from, profile(id))));
           case Reply reply -> calls.answer(reply.id(), reply);
-          // A new difference is confirmed at the next tick.
           case Tick() ->
               comparison.ifPresent(
-                  it -> check.run(it.differences(), HostClock.now(), () -> compare(it)));
+                  it -> check.run(subject(it), HostClock.now(), () -> compare(it)));
         }
         return Behaviors.same();
       });
@@ -146,15 +151,41 @@ public final class SettingsExchange implements ClusterTrial.Others {
     }
   }
 
+  /** A new difference is confirmed at the next tick, and a new leader is asked then. */
+  private List<Object> subject(LeaderComparison comparison) {
+    var known = view.get();
+    return List.of(
+        comparison.differences(),
+        known.flatMap(LeaderComparison::comparableLeader),
+        collationFault());
+  }
+
+  private Optional<String> collationFault() {
+    return host.flatMap(it -> it.resources().currentCollations().fault());
+  }
+
   /** The last result stands if the leader's agent is silent, which other conditions report. */
   void compare(LeaderComparison comparison) throws IOException, SQLException {
     var known = view.get();
     var leader = known.flatMap(LeaderComparison::comparableLeader);
     if (leader.isEmpty()) {
-      comparison.forget(known.flatMap(NodeView::leader).equals(Optional.of(self)));
+      var isLeader = known.flatMap(NodeView::leader).equals(Optional.of(self));
+      comparison.forget(isLeader);
+      var start = known.flatMap(it -> it.detail().postmasterStart());
+      if (start.isPresent() && isLeader && !start.equals(ledSince)) {
+        collations.orElseThrow().lead();
+        ledSince = start;
+      } else if (start.isPresent() && !isLeader && collationFault().isPresent()) {
+        collations.orElseThrow().compare(Optional.empty(), HostClock.now());
+      }
       return;
     }
+    ledSince = Optional.empty();
     var reply = ask(leader.get(), id -> new Inquiry(id, self));
+    var software = reply.flatMap(Reply::profile).map(ServerProfile::software);
+    if (software.isPresent() || collationFault().isPresent()) {
+      collations.orElseThrow().compare(software, HostClock.now());
+    }
     if (reply.isPresent()) {
       var profile =
           reply

@@ -541,6 +541,7 @@ class WireMessageTest {
                         Optional.of("no stanza"),
                         Optional.of("0123456789abcdef"),
                         Optional.of("2.54.2"),
+                        Optional.empty(),
                         Optional.empty())),
                 Optional.of(STORE),
                 Optional.of(1),

@@ -13,8 +13,10 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.settings.Collations;
 import dev.matriarch.protocol.status.backup.RestoreTestReport;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,6 +37,7 @@ import java.util.function.Supplier;
  * @param restoredCopy the condition for the copy of a restore
  * @param bootstrapActivity how far the recovery of a new cluster from a backup is
  * @param restoreTests what the member publishes about them
+ * @param collations how this host sorts text, compared with the last leader
  */
 public record HostResources(
     GuardianHome guardian,
@@ -50,7 +53,12 @@ public record HostResources(
     AtomicBoolean repositoryWasRead,
     Latest<Optional<Condition>> restoredCopy,
     Latest<Optional<String>> bootstrapActivity,
-    AtomicReference<RestoreTestReport> restoreTests) {
+    AtomicReference<RestoreTestReport> restoreTests,
+    AtomicReference<Collations> collations) {
+  public Collations currentCollations() {
+    return Objects.requireNonNull(collations.get());
+  }
+
   /**
    * Creates the resources of an agent.
    *
@@ -74,6 +82,7 @@ public record HostResources(
         new AtomicBoolean(),
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),
-        new AtomicReference<>(RestoreTestReport.NONE));
+        new AtomicReference<>(RestoreTestReport.NONE),
+        new AtomicReference<>(Collations.UNKNOWN));
   }
 }

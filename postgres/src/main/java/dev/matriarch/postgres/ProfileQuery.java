@@ -6,6 +6,7 @@ import dev.matriarch.postgres.conf.HostBoundParameters;
 import dev.matriarch.postgres.conf.HostSizing;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.protocol.settings.Collations;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.ServerProfile;
 import java.net.InetAddress;
@@ -26,8 +27,6 @@ import java.util.stream.Stream;
 /** Reads the {@link ServerProfile} of the local PostgreSQL. It blocks. */
 public record ProfileQuery(PostgresHost host) {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final String LIBC = "the collation version of the C library";
-  private static final String ICU = "the collation version of ICU";
 
   /** They depend on the host, on the server's role, or on the kind of the agent's socket. */
   private static final Pattern OF_HOST =
@@ -77,24 +76,6 @@ public record ProfileQuery(PostgresHost host) {
       FROM pg_ls_dir((SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR')) file WHERE file LIKE '%.so'
       """;
 
-  /** The catalog is replicated, so all members ask about the same collation. */
-  private static final String COLLATION =
-      """
-      SELECT pg_collation_actual_version((SELECT oid FROM pg_collation
-        WHERE collprovider::text = ? AND collversion <> ''
-        ORDER BY split_part(collname, '.', 1) IN (SELECT split_part(datcollate, '.', 1) FROM pg_database) DESC, oid LIMIT 1))
-      """;
-
-  /** For a locale that was installed after initdb, and so has no collation. */
-  private static final String DATABASE_COLLATION =
-      """
-      SELECT pg_database_collation_actual_version(min(oid)) FROM pg_database
-      WHERE datlocprovider::text = ? AND datcollversion <> ''
-      """;
-
-  private static final String LOCALES =
-      "SELECT DISTINCT unnest(ARRAY[datcollate, datctype])::text FROM pg_database ORDER BY 1";
-
   /** The columns of pg_database differ between versions. */
   private static final String IN_USE =
       """
@@ -107,7 +88,7 @@ public record ProfileQuery(PostgresHost host) {
         WHERE datname = current_database() AND (datcollate !~ '^(C$|C[.]|POSIX$)' OR j->>'datlocprovider' = 'i')
       ) used (provider)
       """
-          .formatted(LIBC, ICU);
+          .formatted(Collations.LIBC, Collations.ICU);
 
   public ServerProfile read(DynamicSettings dynamic) throws SQLException {
     // A ConfigurationReview checks those that the agent sets.
@@ -128,8 +109,7 @@ public record ProfileQuery(PostgresHost host) {
         }
       }
       Sql.rows(connection, FILES, Sql::columns).forEach(it -> software.put(it.get(0), it.get(1)));
-      collationVersion(connection, "c").ifPresent(it -> software.put(LIBC, it));
-      collationVersion(connection, "i").ifPresent(it -> software.put(ICU, it));
+      software.putAll(CollationQuery.versions(connection));
       return new ServerProfile(
           parameters,
           exempt,
@@ -156,34 +136,18 @@ public record ProfileQuery(PostgresHost host) {
     }
   }
 
-  /** The locales of databases that this host lacks. PostgreSQL refuses all sessions in those. */
-  public List<String> missingLocales() throws SQLException {
-    var missing = new ArrayList<String>();
-    try (var connection = host.local().open(PgConnection.SHORT_JOB, TIMEOUT)) {
-      for (var locale : Sql.rows(connection, LOCALES, row -> row.getString(1))) {
-        try {
-          Sql.execute(connection, "SELECT set_config('lc_time', ?, true)", locale);
-        } catch (SQLException e) {
-          if (!"22023".equals(e.getSQLState())) {
-            throw e;
-          }
-          missing.add(locale);
-        }
-      }
-    }
-    return missing;
-  }
-
   /** For each database, the names in {@link ServerProfile#software} that it depends on. */
   public List<List<String>> softwareInUse() throws SQLException {
     var used = new ArrayList<List<String>>();
-    for (var database :
-        names(
-            host.local(),
-            "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2")) {
+    for (var database : databases()) {
       used.add(names(host.local().in(database), IN_USE));
     }
     return used;
+  }
+
+  List<String> databases() throws SQLException {
+    return names(
+        host.local(), "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2");
   }
 
   private static List<String> names(PgConnection server, String sql) throws SQLException {
@@ -209,21 +173,5 @@ public record ProfileQuery(PostgresHost host) {
             host.local().clientAddresses().stream().filter(it -> !it.isLoopbackAddress()))
         .map(InetAddress::getHostAddress)
         .collect(Collectors.toSet());
-  }
-
-  private static Optional<String> collationVersion(Connection connection, String provider)
-      throws SQLException {
-    try {
-      var version = Sql.value(connection, COLLATION, provider);
-      return version.isEmpty() && connection.getMetaData().getDatabaseMajorVersion() >= 15
-          ? Sql.value(connection, DATABASE_COLLATION, provider)
-          : version;
-    } catch (SQLException e) {
-      // This host lacks the locale, or the provider.
-      if (String.valueOf(e.getSQLState()).matches("22023|0A000|XX000")) {
-        return Optional.empty();
-      }
-      throw e;
-    }
   }
 }

@@ -229,7 +229,8 @@ public final class LocalServer {
         archiveAccess.failure(),
         archiveAccess.keyFingerprint(),
         archiveAccess.pgBackRestVersion(),
-        LeaderComparison.missingSoftware(problems));
+        LeaderComparison.missingSoftware(problems),
+        host.resources().currentCollations().fault());
   }
 
   public int archivedTimeline() {

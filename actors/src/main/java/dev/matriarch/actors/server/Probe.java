@@ -1,5 +1,6 @@
 package dev.matriarch.actors.server;
 
+import dev.matriarch.actors.settings.CollationComparison;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
@@ -24,6 +25,7 @@ import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
@@ -58,6 +60,9 @@ public final class Probe {
   private final PostgresHost host;
   private final StatusQuery query;
   private boolean clearedUp;
+
+  /** The start of the last standby whose collation versions were read. */
+  private Instant comparedStart = Instant.MIN;
 
   /** The generation ID that was last read from the data directory. */
   private Optional<Long> generation = Optional.empty();
@@ -115,6 +120,7 @@ public final class Probe {
       return;
     }
     clearedUp = true;
+    CollationComparison.recall(host);
     switch (host.cleanUp()) {
       case Outcome.Done(var what) when what.isEmpty() -> {}
       case Outcome.Done(var what) -> LOG.info("cleaning up after a killed agent: {}", what);
@@ -215,6 +221,10 @@ public final class Probe {
             Optional.of(standby).filter(it -> it.toReplay() > Ranking.BACKLOG_BYTES));
       }
       consistent();
+      if (!status.startedAt().equals(comparedStart)) {
+        comparedStart = status.startedAt();
+        CollationComparison.started(host);
+      }
     }
     var stuck =
         status.role() instanceof InstanceStatus.Standby standby

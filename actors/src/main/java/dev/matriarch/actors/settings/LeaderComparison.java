@@ -6,6 +6,7 @@ import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.settings.Collations;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.ServerProfile;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -24,7 +25,7 @@ import java.util.stream.Stream;
 /** Reports how this standby differs from the leader. It blocks, and is for one thread at a time. */
 public final class LeaderComparison {
   /** Software that no database uses may differ for good, so the search for its users is paced. */
-  private static final Duration PAUSE_PER_DATABASE = Duration.ofSeconds(5);
+  static final Duration PAUSE_PER_DATABASE = Duration.ofSeconds(5);
 
   private enum Aspect {
     PARAMETERS(
@@ -88,12 +89,11 @@ public final class LeaderComparison {
     report(Aspect.MAPS, mayLead ? own.mapDifferences(leader) : List.of());
     report(Aspect.PARAMETERS, mayLead ? own.parameterDifferences(leader) : List.of());
     report(Aspect.RULES, mayLead ? own.ruleDifferences(leader) : List.of());
-    var locales = query.missingLocales();
+    var locales =
+        own.software().keySet().stream().filter(it -> it.startsWith(Collations.LOCALE)).toList();
     if (!locales.isEmpty()) {
       // The search below could not connect to their databases.
-      report(
-          Aspect.MISSING_SOFTWARE,
-          locales.stream().map("the locale %s is missing"::formatted).toList());
+      report(Aspect.MISSING_SOFTWARE, locales.stream().map("%s is missing"::formatted).toList());
       return;
     }
     var software = own.softwareDifferences(leader);

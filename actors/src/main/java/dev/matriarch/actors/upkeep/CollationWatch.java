@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.postgres.CollationQuery;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
@@ -44,20 +45,17 @@ public final class CollationWatch {
       WHERE datcollversion <> actual
       """;
 
-  /** Only those in use: initdb imports hundreds. pg_depend omits built-in ones, such as unicode. */
   private static final String NAMED =
       """
       WITH used AS MATERIALIZED (
         SELECT oid, format('%s.%I', collnamespace::regnamespace, collname) AS name, collversion
-        FROM pg_collation WHERE collversion <> '' AND oid IN (
-          SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND deptype = 'n'
-          UNION SELECT unnest(indcollation) FROM pg_index
-          UNION SELECT attcollation FROM pg_attribute))
+        FROM IN_USE)
       SELECT current_database(), 'collation ' || name, collversion, actual,
         format('ALTER COLLATION %s REFRESH VERSION', name)
       FROM used, pg_collation_actual_version(oid) actual
       WHERE collversion <> actual ORDER BY name LIMIT ?
-      """;
+      """
+          .replace("IN_USE", CollationQuery.NAMED_IN_USE);
 
   private record Stale(String database, String text, String refresh) {
     static Stale of(ResultSet row) throws SQLException {
@@ -126,8 +124,7 @@ public final class CollationWatch {
     try (var connection = open(host.local().in(database.getFirst()))) {
       stale = Sql.rows(connection, NAMED, Stale::of, REPORTED_MAX);
     } catch (SQLException e) {
-      // pg_hba need not admit the agent to this database, and it may have been dropped.
-      if (!String.valueOf(e.getSQLState()).matches("28...|3D000|55000")) {
+      if (!CollationQuery.isClosedDatabase(e)) {
         throw e;
       }
       stale = List.of();

@@ -102,7 +102,8 @@ public final class SyncScene implements AutoCloseable {
             site.repositoryWasRead(),
             site.restoredCopy(),
             site.bootstrapActivity(),
-            site.restoreTests()));
+            site.restoreTests(),
+            site.collations()));
   }
 
   /** Resets to asynchronous replication with a streaming standby, and records that on disk. */

@@ -36,6 +36,9 @@ public sealed interface Bar {
     }
   }
 
+  /** Its queries would fail or return wrong results. An operator can promote it by name. */
+  record OtherCollation(String text) implements Bar {}
+
   /** A problem of its host or its data, as the member describes it. */
   record Obstructed(String text) implements Bar {}
 }

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PrimaryDuties;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -46,9 +47,13 @@ public record Candidate(MemberStatus status, MemberStatus observed) {
         bars.add(new Bar.Hindered(hindrance));
       }
     }
-    if (ability.obstacle().isPresent() && !ability.obstacle().equals(ability.outage())) {
-      bars.add(new Bar.Obstructed(ability.obstacle().get()));
-    }
+    var collation = ability.duties().flatMap(PrimaryDuties::collationFault);
+    ability
+        .obstacle()
+        .filter(_ -> !ability.obstacle().equals(ability.outage()))
+        .filter(_ -> !ability.obstacle().equals(collation))
+        .ifPresent(it -> bars.add(new Bar.Obstructed(it)));
+    collation.ifPresent(it -> bars.add(new Bar.OtherCollation(it)));
     return bars;
   }
 

@@ -131,7 +131,7 @@ public final class SwitchoverPolicy {
                 noGood(
                     kind,
                     considered.stream()
-                        .flatMap(it -> objection(kind, it, view).stream())
+                        .flatMap(it -> objection(kind, it, view).or(() -> firstBar(it)).stream())
                         .findFirst()
                         .orElse("only witnesses are reachable"))));
   }
@@ -196,16 +196,18 @@ public final class SwitchoverPolicy {
                 .formatted(member.node(), it));
   }
 
-  /** Why a member would not become the leader. */
+  /** Why a member would not become the leader, even if an operator names it. */
   private static Optional<String> inability(Kind kind, MemberStatus member, SwitchoverView view) {
     var node = member.node();
     var candidate = Candidate.of(member);
-    if (!candidate.wouldServe()) {
-      return Optional.of(
-          candidate.bars().stream()
-              .findFirst()
-              .map(it -> barred(node, it))
-              .orElseGet(() -> cannotBePromoted(node, candidate.outage().orElseThrow())));
+    var fault =
+        candidate.bars().stream()
+            .filter(it -> !(it instanceof Bar.OtherCollation))
+            .findFirst()
+            .map(it -> barred(node, it))
+            .or(() -> candidate.outage().map(it -> cannotBePromoted(node, it)));
+    if (fault.isPresent()) {
+      return fault;
     }
     if (!member.streams() && !view.confirmed().containsKey(node)) {
       if (!Access.fails(member, view.self())) {
@@ -237,10 +239,16 @@ public final class SwitchoverPolicy {
         : Optional.empty();
   }
 
+  private static Optional<String> firstBar(MemberStatus member) {
+    return Candidate.of(member).bars().stream().findFirst().map(it -> barred(member.node(), it));
+  }
+
   private static String barred(NodeId member, Bar bar) {
     return switch (bar) {
       case Bar.Witness() -> "%s is a witness".formatted(member);
       case Bar.Tagged(var tags) -> barred(member, tags);
+      case Bar.OtherCollation(var text) ->
+          "%s: %s. Name it with --candidate".formatted(member, text);
       case Bar.Hindered _, Bar.Obstructed _ -> cannotBePromoted(member, bar.text());
     };
   }

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
  * @param parameters a value that could be a secret is replaced by {@link #HIDDEN} and its hash
  * @param exempt the parameters that may differ on this member
  * @param memberAddresses those of all members, as this one resolves them
- * @param software the version of each extension, library and collation provider
+ * @param software the version of each extension, library and collation provider, and the missing
+ *     locales of databases
  * @param maps the lines of {@code pg_ident.conf}; unknown to an older agent, and before PostgreSQL
  *     15
  */

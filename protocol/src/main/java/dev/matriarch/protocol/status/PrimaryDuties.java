@@ -14,6 +14,8 @@ import java.util.stream.Stream;
  * @param backupKey the fingerprint of the key with which it would encrypt backups
  * @param pgBackRest the version of that program, if backups are configured
  * @param missingSoftware a locale, extension or library that a database uses and the host lacks
+ * @param collationFault why its queries would fail or return wrong results; a sentence of its own.
+ *     Unlike the failures, it bars the member
  */
 public record PrimaryDuties(
     boolean hasVirtualIp,
@@ -21,7 +23,8 @@ public record PrimaryDuties(
     Optional<String> archiveFailure,
     Optional<String> backupKey,
     Optional<String> pgBackRest,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> missingSoftware) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> missingSoftware,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> collationFault) {
 
   public static final PrimaryDuties NONE =
       new PrimaryDuties(false, Optional.empty(), Optional.empty());
@@ -30,9 +33,10 @@ public record PrimaryDuties(
     addressFailure = addressFailure.map(DisplayText::shortened);
     archiveFailure = archiveFailure.map(DisplayText::shortened);
     missingSoftware = missingSoftware.map(DisplayText::shortened);
+    collationFault = collationFault.map(DisplayText::shortened);
   }
 
-  /** Without a backup key, pgBackRest and missing software. */
+  /** Without a backup key, pgBackRest and faults of the software. */
   public PrimaryDuties(
       boolean hasVirtualIp, Optional<String> addressFailure, Optional<String> archiveFailure) {
     this(
@@ -41,7 +45,19 @@ public record PrimaryDuties(
         archiveFailure,
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
+  }
+
+  public PrimaryDuties withCollationFault(Optional<String> fault) {
+    return new PrimaryDuties(
+        hasVirtualIp,
+        addressFailure,
+        archiveFailure,
+        backupKey,
+        pgBackRest,
+        missingSoftware,
+        fault);
   }
 
   @JsonIgnore

@@ -205,7 +205,8 @@ class RankingTest {
             lacks.contains(Preference.ARCHIVE) ? Optional.of("no archive") : Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            lacks.contains(Preference.SOFTWARE) ? Optional.of("no locale") : Optional.empty());
+            lacks.contains(Preference.SOFTWARE) ? Optional.of("no locale") : Optional.empty(),
+            Optional.empty());
     return standby(node, 200, lacks.contains(Preference.REPLAY) ? 100 : 200)
         .slots(lacks.contains(Preference.LOGICAL_SLOTS) ? slots() : slots("cdc"))
         .ability(

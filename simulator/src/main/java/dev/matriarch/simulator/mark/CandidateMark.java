@@ -4,5 +4,6 @@ package dev.matriarch.simulator.mark;
 public enum CandidateMark implements Situation {
   UNREACHABLE_STANDBY_PASSED_OVER,
   /** No client can use the winner, but there was no other candidate. */
-  LAST_RESORT_PROMOTED
+  LAST_RESORT_PROMOTED,
+  OTHER_COLLATION_PROMOTED_BY_NAME
 }

@@ -3,6 +3,7 @@ package dev.matriarch.simulator.world;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.LeaderLoss;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.simulator.basis.Dice;
@@ -15,7 +16,8 @@ import java.util.Optional;
 /**
  * Gives the standbys of a healthy cluster different priorities and lasting faults, lets the cluster
  * settle, and cuts the leader's power. The forecast must name the winner, and no fault that is only
- * a preference may leave the cluster without a leader.
+ * a preference may leave the cluster without a leader. A standby with another collation is promoted
+ * only if an operator names it.
  *
  * <p>A settled cluster has idle clients, and clocks that keep the same pace.
  */
@@ -62,10 +64,20 @@ public final class CandidateDrill {
       return; // the cluster has no successor even without these faults
     }
     world.testsConnections = true;
-    world.hosts().stream()
-        .filter(it -> !it.equals(leader.get()) && !it.witness && it.tags().mayLead())
-        .forEach(this::alter);
+    var standbys =
+        world.hosts().stream()
+            .<Host>map(it -> it)
+            .filter(it -> !it.equals(leader.get()) && !it.witness && it.tags().mayLead())
+            .toList();
+    standbys.forEach(this::alter);
+    var upgrades = world.dice.stream("another collation");
+    var upgraded = upgrades.hits(0.3) ? Optional.of(upgrades.of(standbys)) : Optional.<Host>empty();
+    upgraded.ifPresent(CandidateDrill::upgrade);
     pass(CONFIRMED_US);
+    if (upgraded.isPresent() && (upgrades.hits(0.3) || forecast(leader.get()).isEmpty())) {
+      promoteByName(leader.get(), upgraded.get());
+      return;
+    }
     if (primary().equals(leader)) { // otherwise a late fault has changed the leader
       failOver(leader.get());
     }
@@ -91,6 +103,23 @@ public final class CandidateDrill {
                 standby.duties.failures()));
   }
 
+  private static void upgrade(Host standby) {
+    standby.duties = standby.duties.withCollationFault(Optional.of("it has another collation"));
+    standby.note(() -> "*** has another collation");
+  }
+
+  /** The other faults may stand in the way, so only a mark shows that this works. */
+  private void promoteByName(Host leader, Host upgraded) {
+    var request =
+        new SwitchoverRequest(
+            SwitchoverRequest.Kind.FAILOVER, Optional.empty(), Optional.of(upgraded.id));
+    cluster.supervisor(leader).ifPresent(it -> it.switchOver(request, _ -> {}));
+    pass(CONFIRMED_US);
+    if (primary().equals(Optional.of(upgraded))) {
+      world.marks.reached(CandidateMark.OTHER_COLLATION_PROMOTED_BY_NAME);
+    }
+  }
+
   private void failOver(Host leader) {
     var forecast =
         forecast(leader)
@@ -110,6 +139,9 @@ public final class CandidateDrill {
     Violation.require(
         winner.id.equals(forecast),
         () -> "%s is promoted, although the forecast named %s".formatted(winner.id, forecast));
+    Violation.require(
+        winner.duties.collationFault().isEmpty(),
+        () -> "%s is promoted, although it has another collation".formatted(winner.id));
     if (isUnusable(winner)) {
       world.marks.reached(CandidateMark.LAST_RESORT_PROMOTED);
     } else if (world.hosts().stream().anyMatch(it -> it.postgres.faults.portBlocked)) {

@@ -2,6 +2,7 @@ package dev.matriarch.simulator.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.status.PrimaryDuties;
@@ -10,11 +11,14 @@ import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Standbys that cannot archive, in asynchronous and in synchronous mode. */
+/** Standbys that cannot archive or sort differently, in asynchronous and in synchronous mode. */
 class DutyScenarioTest {
 
   private static final PrimaryDuties FAILING =
       new PrimaryDuties(false, Optional.empty(), Optional.of("cannot archive WAL"));
+
+  private static final PrimaryDuties UPGRADED =
+      PrimaryDuties.NONE.withCollationFault(Optional.of("it has another ICU"));
 
   /** The standby {@code unfit} has the highest priority. */
   private record Scene(
@@ -46,13 +50,23 @@ class DutyScenarioTest {
       return cluster.await(it -> it.postgres.isManagedPrimary());
     }
 
+    /** The hosts of both standbys are upgraded. */
+    Scene upgraded() {
+      unfit.duties = UPGRADED;
+      other.duties = UPGRADED;
+      settle();
+      return this;
+    }
+
     String promoteUnfit(SwitchoverRequest.Kind kind) {
+      return ask(leader, kind, Optional.of(unfit.id));
+    }
+
+    String ask(ElectionHost host, SwitchoverRequest.Kind kind, Optional<NodeId> candidate) {
       var answers = new ArrayList<OperatorAnswer>();
-      leader
-          .agent
+      host.agent
           .supervisor()
-          .switchOver(
-              new SwitchoverRequest(kind, Optional.empty(), Optional.of(unfit.id)), answers::add);
+          .switchOver(new SwitchoverRequest(kind, Optional.empty(), candidate), answers::add);
       settle();
       return answers.getFirst().text();
     }
@@ -106,5 +120,37 @@ class DutyScenarioTest {
     scene.leader.duties = FAILING;
     scene.settle();
     assertThat(scene.promoteUnfit(SwitchoverRequest.Kind.SWITCHOVER)).startsWith("Successfully");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void withoutALeaderOnlyAnOperatorPromotesAStandbyWithAnotherCollation(boolean synchronous) {
+    var scene = Scene.of(synchronous).upgraded();
+    scene.leader.crash(600_000_000);
+    for (var i = 0; i < 6; i++) {
+      scene.settle();
+    }
+    assertThat(scene.cluster.world.hosts()).noneMatch(it -> it.postgres.isManagedPrimary());
+    assertThat(scene.ask(scene.unfit, SwitchoverRequest.Kind.FAILOVER, Optional.of(scene.unfit.id)))
+        .startsWith("Successfully");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSwitchoverMustNameAStandbyWithAnotherCollation(boolean synchronous) {
+    var scene = Scene.of(synchronous).upgraded();
+    assertThat(scene.ask(scene.leader, SwitchoverRequest.Kind.SWITCHOVER, Optional.empty()))
+        .contains("another ICU", "--candidate");
+    assertThat(scene.promoteUnfit(SwitchoverRequest.Kind.SWITCHOVER)).startsWith("Successfully");
+    assertThat(scene.unfit.postgres.isManagedPrimary()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theLastLeaderReturnsIfAllHostsHaveAnotherCollation(boolean synchronous) {
+    var scene = Scene.of(synchronous).upgraded();
+    scene.leader.duties = UPGRADED;
+    scene.leader.crash(30_000_000);
+    assertThat(scene.cluster.await(it -> it.postgres.isManagedPrimary())).isEqualTo(scene.leader);
   }
 }

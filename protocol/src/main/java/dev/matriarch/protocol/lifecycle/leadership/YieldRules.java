@@ -186,10 +186,7 @@ public final class YieldRules {
    * its place.
    */
   private static boolean isExempt(NodeState node) {
-    var named = node.election().view().departure().flatMap(Departure::successor);
-    return node.isNamedSuccessor()
-        || node.switchover().filter(it -> it.plan().successor().equals(node.self())).isPresent()
-        || named.equals(Optional.of(node.self()))
+    return node.isChosenSuccessor()
         || node.record().flatMap(ClusterRecord::systemIdentifier).isEmpty()
         || node.record().filter(ClusterRecord::awaitsFirstLeader).isPresent();
   }
@@ -223,8 +220,7 @@ public final class YieldRules {
    */
   private static boolean keepsItsTurn(NodeState node) {
     var isReleased = node.election().view().departure().filter(Departure::released).isPresent();
-    return node.record().flatMap(ClusterRecord::elected).equals(Optional.of(node.self()))
-        || (isReleased && !node.ranking().getsMissingWal());
+    return node.wasElectedLast() || (isReleased && !node.ranking().getsMissingWal());
   }
 
   private static boolean isOtherStandby(NodeState node, MemberStatus member) {

@@ -14,7 +14,8 @@ public final class DutyRules {
 
   /** The leader of a standby cluster has none. */
   public static PrimaryDuties of(NodeState node) {
-    var own = node.readings().duties();
+    var found = node.readings().duties();
+    var own = mayBeBarred(node) ? found : found.withCollationFault(Optional.empty());
     var all =
         missingAddress(node)
             .map(it ->
@@ -24,7 +25,8 @@ public final class DutyRules {
                     own.archiveFailure(),
                     own.backupKey(),
                     own.pgBackRest(),
-                    own.missingSoftware()))
+                    own.missingSoftware(),
+                    own.collationFault()))
             .orElse(own);
     return node.followsSource()
         ? new PrimaryDuties(
@@ -33,8 +35,17 @@ public final class DutyRules {
             Optional.empty(),
             own.backupKey(),
             own.pgBackRest(),
-            Optional.empty())
+            Optional.empty(),
+            own.collationFault())
         : all;
+  }
+
+  /**
+   * The last leader never is, so a cluster whose hosts have all changed alike keeps one. A barred
+   * member becomes the chosen successor only if an operator names it.
+   */
+  private static boolean mayBeBarred(NodeState node) {
+    return !node.holdsLease() && !node.wasElectedLast() && !node.isChosenSuccessor();
   }
 
   /** For operators. A keeper's failure, and a primary's archiver, have their own reports. */

@@ -222,12 +222,13 @@ public final class MemberReport {
     if (node.lease() instanceof LeaseView.Mute) {
       hindrances.add(Hindrance.MUTE);
     }
+    var duties = DutyRules.of(node);
     return new Ability(
         hindrances,
         node.orders().fenceFor().map(Ballot::toString),
         node.writes().disk().hasAmpleSpace(),
-        ElectionReport.obstacle(node, now).or(node.yielding()::outage),
-        Optional.of(DutyRules.of(node)).filter(it -> !it.equals(PrimaryDuties.NONE)),
+        ElectionReport.obstacle(node, now).or(duties::collationFault).or(node.yielding()::outage),
+        Optional.of(duties).filter(it -> !it.equals(PrimaryDuties.NONE)),
         node.election().view().store(),
         Optional.of(DynamicSettings.VERSION),
         LoginRules.access(node, now),

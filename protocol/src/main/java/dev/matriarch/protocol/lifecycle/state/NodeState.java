@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state;
 
 import dev.matriarch.protocol.candidate.Ranking;
+import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.client.ClientRoutes;
@@ -282,6 +283,18 @@ public record NodeState(
         self(), leader().or(election::predecessor).flatMap(members::of));
   }
 
+  /** Whether the leader or an operator has chosen this node, in any kind of switchover. */
+  public boolean isChosenSuccessor() {
+    return isNamedSuccessor()
+        || switchover().filter(it -> it.plan().successor().equals(self())).isPresent()
+        || election.view().departure().flatMap(Departure::successor).equals(Optional.of(self()));
+  }
+
+  /** Whether this node is the leader, or was the last one. */
+  public boolean wasElectedLast() {
+    return record().flatMap(ClusterRecord::elected).equals(Optional.of(self()));
+  }
+
   /** Clients wait for a switchover, or soon will, so checks that only advise are put off. */
   public boolean isSwitchingOver() {
     return EarlyFollowing.isUnderWay(members.all().values().stream());
@@ -351,11 +364,14 @@ public record NodeState(
   }
 
   /**
-   * The configured tags, restricted by diverged WAL, by maintenance or by a setting that this agent
-   * cannot honor.
+   * The configured tags, restricted by diverged WAL, by maintenance, by another collation or by a
+   * setting that this agent cannot honor.
    */
   public Tags effectiveTags() {
-    var own = readings().tags();
+    var own =
+        readings().duties().collationFault().isPresent() && !holdsLease()
+            ? readings().tags().with("noloadbalance", true)
+            : readings().tags();
     // Once stopped it has no data that counts, and accept-data must be able to make it the leader.
     if (postgres().ahead().isPresent() && reported().state() != PgState.STOPPED) {
       return own.aheadOfLeader();

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by the programs beside it, which set root and module and have sourced prerequisites.sh: builds their programs and runs them.
-# program_flags, where it is set, are more options of Java. program_newest names a program to use in its newest version.
+# program_flags, where it is set, are more options of Java.
 
 source "$root/deploy/lib/build.sh"
 
@@ -23,7 +23,6 @@ program() {
   export PATH=$PATH:/usr/sbin:/sbin
   # shellcheck disable=SC2086 # Several words.
   prerequisites_install $packages
-  [[ -z ${program_newest:-} ]] || PATH=$("$root/deploy/lib/$program_newest.sh" newest):$PATH
   JAVA25_HOME=$java25 build_quietly programs
   program_run "$class" "$@"
 }

@@ -180,6 +180,12 @@ final class Benchmark extends Program {
               + " cache is kept in DIR/../cache")
   private Optional<Path> distribution = Optional.empty();
 
+  @Option(
+      names = "--patroni",
+      paramLabel = "DIR",
+      description = "compare with the Patroni source in DIR (default: Debian's newest)")
+  private Optional<Path> patroni = Optional.empty();
+
   @Mixin private BusyOptions busy = new BusyOptions();
 
   private Benchmark() {}
@@ -196,6 +202,7 @@ final class Benchmark extends Program {
       throw wrong("--set " + problem.get());
     }
     distribution.ifPresent(this::select);
+    patroni.ifPresent(this::selectPatroni);
     if (scenarios.contains(BACKUP)) {
       return measureBackup() ? 0 : 1;
     }
@@ -263,6 +270,13 @@ final class Benchmark extends Program {
       throw wrong("--distribution: %s has no bin/matriarch".formatted(home));
     }
     System.setProperty(Distribution.PROPERTY, home.toAbsolutePath().normalize().toString());
+  }
+
+  private void selectPatroni(Path source) {
+    if (!Files.exists(source.resolve("patroni/version.py"))) {
+      throw wrong("--patroni: %s has no patroni/version.py".formatted(source));
+    }
+    System.setProperty(PatroniMember.SOURCE, source.toAbsolutePath().toString());
   }
 
   /** Checks the options of a scenario that compares systems, and describes where it runs. */

@@ -4,6 +4,7 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.Rest;
+import dev.matriarch.multijvm.cluster.Unpacked;
 import dev.matriarch.multijvm.os.OsProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,6 +23,11 @@ public final class PatroniMember {
   /** Patroni raises a lower {@code ttl} to this value, except in older versions such as 3.0. */
   public static final Duration TTL_MIN = Duration.ofSeconds(20);
 
+  /**
+   * The system property that names a directory with Patroni's source, instead of Debian's newest.
+   */
+  public static final String SOURCE = "tests.patroni";
+
   private final String name;
   private final Place place;
   private final HostProgram program;
@@ -32,14 +38,21 @@ public final class PatroniMember {
     this.program = program;
   }
 
-  /** Whether there is a Patroni on this machine. */
+  /** The path of {@code patroni} or {@code patronictl}. */
+  public static String program(String name) {
+    return Unpacked.path("patroni", System.getProperty(SOURCE, "newest")).resolve(name).toString();
+  }
+
+  /** Whether Patroni is installed. Every version that runs here uses its Python libraries. */
   public static boolean isPossible() {
     return HostProgram.isInstalled("patroni");
   }
 
-  /** The version of the installed Patroni, such as {@code 4.1.4}. */
+  /** The version of Patroni, such as {@code 4.1.4}. */
   public static String version() {
-    return OsProcess.require(List.of("patroni", "--version")).strip().replaceFirst("(?s).* ", "");
+    return OsProcess.require(List.of(program("patroni"), "--version"))
+        .strip()
+        .replaceFirst("(?s).* ", "");
   }
 
   /** Older versions take {@code synchronous_mode: quorum} for asynchronous replication. */
@@ -69,7 +82,7 @@ public final class PatroniMember {
             "--reuid=postgres",
             "--regid=postgres",
             "--init-groups",
-            "patroni",
+            program("patroni"),
             file.toString());
     return new PatroniMember(
         name, place, new HostProgram(place, command, folder.resolve(name + ".patroni.log")));

@@ -68,7 +68,7 @@ class PatronictlTest {
       members.add(PatroniMember.with(node.name(), node.place(), folder, yaml));
     }
     members.forEach(PatroniMember::start);
-    var script = new Script(cluster, "patronictl", folder, ".patroni.yml");
+    var script = new Script(cluster, PatroniMember.program("patronictl"), folder, ".patroni.yml");
     var transcript = script.run();
 
     var ourProgram = new Script(cluster, ours, folder, ".patroni.yml");
@@ -174,7 +174,7 @@ class PatronictlTest {
       step("", "pause --wait");
       step("", "list");
       // Patroni's own answer to this varies on a busy host.
-      if (!program.equals("patronictl")) {
+      if (!program.equals(PatroniMember.program("patronictl"))) {
         stopReplica();
         assertThat(invoke(leader, "", "restart trial REPLICA --force").out())
             .contains("Maintenance mode: on", "Success: restart on member " + replica.name());

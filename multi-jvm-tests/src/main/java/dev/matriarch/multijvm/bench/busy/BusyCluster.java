@@ -67,10 +67,10 @@ public final class BusyCluster implements AutoCloseable {
     var file = hosts.folder().resolve(node.name() + ".patroni.yml").toString();
     return patroni.isEmpty()
         ? node.terminal("list")
-        : node.onHost(List.of("patronictl", "-c", file, "list"));
+        : node.onHost(List.of(PatroniMember.program("patronictl"), "-c", file, "list"));
   }
 
-  void killAgent(JvmNode node) {
+  public void killAgent(JvmNode node) {
     member(node).ifPresentOrElse(PatroniMember::killPatroni, node::killAgent);
   }
 
@@ -80,7 +80,7 @@ public final class BusyCluster implements AutoCloseable {
     startAgent(node);
   }
 
-  void startAgent(JvmNode node) {
+  public void startAgent(JvmNode node) {
     member(node).ifPresentOrElse(PatroniMember::start, node::start);
   }
 

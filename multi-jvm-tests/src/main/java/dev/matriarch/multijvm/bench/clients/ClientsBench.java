@@ -65,7 +65,8 @@ public final class ClientsBench {
   }
 
   private static String dsn(JvmNode node, String prefix, String... options) {
-    var words = Stream.concat(Stream.of(options), Stream.of("--dbname=postgres"));
+    var words =
+        Stream.concat(Stream.of(options), Stream.of("--route=host-list", "--dbname=postgres"));
     var output = node.operate("dsn", words.toArray(String[]::new));
     return output.lines().filter(it -> it.startsWith(prefix)).findFirst().orElseThrow();
   }

@@ -8,11 +8,13 @@
 #   error SESSION NUMBER BEGAN ENDED MESSAGE
 # Even sessions insert (NAME, SESSION, NUMBER) into credits, and odd ones into debits. No number is used twice.
 # With AS_HINTED=1, it adds the settings that dsn's hints name for the virtual IP, because no string can carry them.
+#
+# Three names are different: pdo prints the path of with_pdo.php's launcher, and gitea and miniflux that of the real application.
 set -euo pipefail
 # shellcheck source=deploy/lib/drivers/obtain.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/drivers/obtain.sh"
 
-readonly drivers=(psycopg psycopg2 sqlalchemy django asyncpg node-postgres pgx pgx4 hikari)
+readonly drivers=(psycopg psycopg2 sqlalchemy django asyncpg node-postgres pgx pgx4 hikari pdo gitea miniflux)
 programs=$(realpath -m "$sources/../../../target/drivers")
 
 # launcher DRIVER COMMAND... replaces the file atomically, because it may be running.
@@ -45,6 +47,14 @@ prepare() {
       [[ $programs/WithHikari.class -nt $sources/WithHikari.java ]] ||
         "$java/bin/javac" -Xlint:all -Werror -cp "$found/*" -d "$programs" "$sources/WithHikari.java"
       launcher "$1" "$java/bin/java" -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$found/*:$programs" WithHikari
+      ;;
+    pdo)
+      found=$(obtain_php)
+      launcher "$1" "$found/php" -n -d "extension=$found/pdo.so" -d "extension=$found/pdo_pgsql.so" "$sources/with_pdo.php"
+      ;;
+    gitea | miniflux)
+      ("obtain_$1")
+      return
       ;;
   esac
   echo "$programs/$1"

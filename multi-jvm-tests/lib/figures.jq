@@ -10,7 +10,8 @@ def spread: if length == 1 then .[0] | round else "\(median | round) / \(max | r
 def table($heads; rows): {$heads, rows: [rows]};
 
 def render($old):
-  ($old | split("\n") | map(.[2:-2] | split(" | "))) as $before
+  (.heads | length) as $columns
+  | ($old | split("\n") | map(.[2:-2] | split(" | ") | select(length == $columns))) as $before
   | def filled: .[0] as $text | [., ($before[] | select(.[0] == $text))] | transpose | map(.[0] // .[1]) | select(all);
     if any(.rows[]; .[1] or (.[2] | numbers)) then
       ([.heads, ["---"] + (.heads[1:] | map("---:")), (.rows[] | filled)] | map("| \(map(tostring) | join(" | ")) |\n") | add) + .picture
@@ -69,18 +70,23 @@ def switchover:
 def pauses: "\(map(.pause_ms) | median | round) (\(map(.errors) | median | round))";
 def slowest: group_by(.run) | map(map(.pause_ms) | max) | median;
 
+def total(count): group_by(.run) | map(map(count) | add) | median | round;
+
+def applications:
+  def row($text; $event):
+    [$text, (systems as $system | [where({kind: "driver", $system, $event})] as $found
+      | cell($found[] | slowest | round), cell($found[] | total(.errors)), cell($found[] | total(.refused)))];
+  table(["event", "longest pause, ms", "errors", "refused connections", "Patroni: longest pause, ms", "errors", "refused connections"];
+    row("a standby's host dies"; "dead-standby"), row("the leader's agent restarts"; "agent-restart"), row("switchover"; "switchover"),
+    row("the leader's host dies"; "dead-leader"), row("the same after a member change"; "dead-leader-after-member-change"));
+
 def drivers:
-  def cells($wanted; format):
-    (["matriarch", "dead-leader"], ["matriarch", "dead-standby"], ["matriarch", "switchover"], ["matriarch", "switchover-alone"],
-      ["patroni", "dead-leader"], ["patroni", "dead-standby"], ["patroni", "switchover"]) as [$system, $event]
-    | cell(where({kind: "driver", $system, $event} + $wanted) | format);
-  def row($text; $driver): [$text, cells({$driver}; pauses)];
-  table(["driver", "dead leader", "dead standby", "switchover", "switchover, alone",
-    "Patroni: dead leader", "Patroni: dead standby", "Patroni: switchover"];
+  def row($text; $driver):
+    [$text, (systems as $system | ("dead-leader", "switchover") as $event | cell(where({kind: "driver", $system, $event, $driver}) | pauses))];
+  table(["driver", "dead leader", "switchover", "Patroni: dead leader", "Patroni: switchover"];
     row("psycopg 3"; "psycopg"), row("psycopg2"; "psycopg2"), row("SQLAlchemy"; "sqlalchemy"), row("Django"; "django"),
     row("asyncpg"; "asyncpg"), row("node-postgres"; "node-postgres"), row("pgx 5"; "pgx"), row("pgx 4"; "pgx4"),
-    row("pgjdbc in HikariCP"; "hikari"),
-    ["**the slowest of each run**", cells({}; slowest | round)]);
+    row("pgjdbc in HikariCP"; "hikari"));
 
 def overhead:
   def rate($target; $workload; format): cell(where({kind: "rate", $target, $workload}) | map(.per_second) | median | format);
@@ -91,7 +97,7 @@ def overhead:
       rate($target; "readers"; throughput), rate($target; "writers"; throughput)];
   table(["server and route", "one reader", "one writer", "16 readers", "16 writers"];
     row("a plain server"; "plain"), row("the primary in mode `quorum`"; "quorum"),
-    row("the same through HAProxy, port 5000"; "direct"), row("the same through HAProxy and PgBouncer, port 5002"; "pooled"));
+    row("the same through HAProxy, port 5000"; "direct"));
 
 def routes:
   def row($text; $system; $event):
@@ -152,7 +158,7 @@ if any(.system != "patroni" and .part != "mode-off" and (.lost // .figures.lost 
 then error("a run lost a row, or had two primaries") else . end
 | {
   throughput: throughput, recovery: recovery, backup: backup,
-  failover: failover, standby: standby, switchover: switchover, drivers: drivers, overhead: overhead,
+  failover: failover, standby: standby, switchover: switchover, applications: applications, drivers: drivers, overhead: overhead,
   routes: routes, series: series, busy: busy, headlines: headlines,
   cost: table(["", "Matriarch", "Patroni with its etcd member"];
     idleCost,

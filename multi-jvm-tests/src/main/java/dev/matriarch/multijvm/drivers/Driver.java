@@ -29,6 +29,14 @@ public enum Driver implements Choice {
     };
   }
 
+  /** How many connections it has open at most, for an application's four sessions. */
+  public int connections() {
+    return switch (this) {
+      case ASYNCPG, HIKARI -> 10;
+      case PSYCOPG, PSYCOPG2, SQLALCHEMY, DJANGO, NODE_POSTGRES, PGX, PGX4 -> 4;
+    };
+  }
+
   Path program() {
     return PROGRAMS.computeIfAbsent(this, it -> Unpacked.path("drivers", it.option()));
   }

@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.drivers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * What an application got during a period.
@@ -18,6 +19,22 @@ public record Experience(
     List<String> errors,
     int acknowledged,
     Set<String> servers) {
+
+  /** How the drivers, and PostgreSQL, report a login that failed. */
+  private static final Pattern REFUSAL =
+      Pattern.compile(
+          "(?i)connection to server at|connection failed|failed to connect|connection attempt"
+              + "|connection_lost|refused|the database system is|too many clients");
+
+  /** The errors of new connections, as opposed to those of sessions that ended. */
+  public List<String> refusals() {
+    return errors.stream().filter(REFUSAL.asPredicate()).toList();
+  }
+
+  /** Whether no connection was refused, and each open one caused at most one error. */
+  public boolean onlyLostItsConnections() {
+    return refusals().isEmpty() && errors.size() <= application.driver().connections();
+  }
 
   @Override
   public String toString() {

@@ -19,8 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The recommended setup: three members from {@code init --secure --pgbouncer}, and HAProxy on the
- * clients' host with the file of the client folder.
+ * Three members from {@code init}, and HAProxy on the clients' host with the file of the client
+ * folder.
  */
 public final class RoutedCluster implements AutoCloseable {
   public static final String ROLE = "shop";
@@ -30,43 +30,42 @@ public final class RoutedCluster implements AutoCloseable {
   static final int READ_PORT = 5003;
 
   private static final int DIRECT_PORT = 5000;
+  private static final String DATABASE = "postgres";
 
   private final TestCluster hosts;
-  private final PgBouncers poolers;
+  private final Optional<PgBouncers> poolers;
   private final Router router;
   private final Map<List<String>, String> printed = new ConcurrentHashMap<>();
   private final Optional<VirtualIp> address;
 
-  private RoutedCluster(TestCluster hosts, String pgbouncer, boolean withVirtualIp) {
+  private RoutedCluster(TestCluster hosts, Optional<String> pgbouncer, boolean withVirtualIp) {
     this.hosts = hosts;
     UncheckedFiles.list(hosts.logs()).forEach(UncheckedFiles::delete);
+    var options = new ArrayList<String>();
+    pgbouncer.ifPresent(_ -> options.add("--pool=" + DATABASE));
     if (withVirtualIp) {
-      Initialized.setUp(hosts, "--secure", "--pgbouncer", "--virtual-ip", VirtualIp.IPV4);
-      address = Optional.of(startKeepers(hosts));
-    } else {
-      Initialized.setUp(hosts, "--secure", "--pgbouncer");
-      address = Optional.empty();
+      options.add("--virtual-ip=" + VirtualIp.IPV4);
     }
-    poolers = PgBouncers.ofInit(hosts, Unpacked.path("pgbouncer", pgbouncer).toString());
+    Initialized.setUp(hosts, options.toArray(String[]::new));
+    address = withVirtualIp ? Optional.of(startKeepers(hosts)) : Optional.empty();
+    poolers = pgbouncer.map(it -> PgBouncers.ofInit(hosts, "" + Unpacked.path("pgbouncer", it)));
     hosts.startAll();
     var leader = hosts.awaitHealthy();
     leader.execute("CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(ROLE, PASSWORD));
     DriverLoad.createTables(leader);
-    poolers.startAll();
-    router = Router.start(hosts, UncheckedFiles.read(clientFile("haproxy.cfg")));
+    poolers.ifPresent(PgBouncers::startAll);
+    UncheckedFiles.write(authority(), clientFile("ca.crt"));
+    router = Router.start(hosts, clientFile("haproxy.cfg"));
     awaitReady();
   }
 
-  /**
-   * Starts the cluster, and creates a role and the tables for the applications.
-   *
-   * @param pgbouncer a version that {@code pgbouncer.sh} knows
-   */
-  public static RoutedCluster start(String name, String pgbouncer) {
-    return start(name, pgbouncer, false);
+  /** Runs {@code init} without options, and creates a role and the tables for the applications. */
+  public static RoutedCluster start(String name) {
+    return start(name, Optional.empty(), false);
   }
 
-  private static RoutedCluster start(String name, String pgbouncer, boolean withVirtualIp) {
+  private static RoutedCluster start(
+      String name, Optional<String> pgbouncer, boolean withVirtualIp) {
     var hosts = TestCluster.asShipped(name, Network.Family.IPV4);
     try {
       return new RoutedCluster(hosts, pgbouncer, withVirtualIp);
@@ -76,9 +75,18 @@ public final class RoutedCluster implements AutoCloseable {
     }
   }
 
-  /** As {@link #start(String, String)}, with {@code --virtual-ip}. */
-  public static RoutedCluster startWithVirtualIp(String name, String pgbouncer) {
-    return start(name, pgbouncer, true);
+  /**
+   * As {@link #start(String)}, with {@code --pool} for the applications' database.
+   *
+   * @param pgbouncer a version that {@code pgbouncer.sh} knows
+   */
+  static RoutedCluster startPooled(String name, String pgbouncer) {
+    return start(name, Optional.of(pgbouncer), false);
+  }
+
+  /** As {@link #startPooled}, with {@code --virtual-ip}. */
+  static RoutedCluster startPooledWithVirtualIp(String name, String pgbouncer) {
+    return start(name, Optional.of(pgbouncer), true);
   }
 
   private static VirtualIp startKeepers(TestCluster hosts) {
@@ -91,8 +99,13 @@ public final class RoutedCluster implements AutoCloseable {
     return keepers;
   }
 
-  private Path clientFile(String name) {
-    return Initialized.directory(hosts).resolve("client").resolve(name);
+  private String clientFile(String name) {
+    return UncheckedFiles.read(Initialized.directory(hosts).resolve("client").resolve(name));
+  }
+
+  /** The applications' copy of the CA certificate, which every user can read. */
+  private Path authority() {
+    return hosts.folder().resolve("ca.crt");
   }
 
   public TestCluster hosts() {
@@ -100,29 +113,24 @@ public final class RoutedCluster implements AutoCloseable {
   }
 
   PgBouncers poolers() {
-    return poolers;
+    return poolers.orElseThrow();
   }
 
   public Router router() {
     return router;
   }
 
-  /** The PgBouncers otherwise keep their idle server connections for ten minutes. */
-  public void emptyPools() {
-    hosts.nodes().forEach(it -> poolers.console(it, "RECONNECT"));
-  }
-
   /** Waits until all members serve on every route, and returns the leader. */
   public JvmNode awaitReady() {
     var leader = hosts.awaitHealthy();
     hosts.awaitQuorum(leader, 2);
-    poolers.startAll();
+    poolers.ifPresent(PgBouncers::startAll);
     hosts.await(
         "HAProxy to route to all members",
         TestCluster.TIMEOUT,
         () ->
             routes(DIRECT_PORT, List.of(leader))
-                && routes(POOLED_PORT, hosts.nodes())
+                && (poolers.isEmpty() || routes(POOLED_PORT, hosts.nodes()))
                 && routes(READ_PORT, hosts.others(leader)));
     return leader;
   }
@@ -145,13 +153,17 @@ public final class RoutedCluster implements AutoCloseable {
 
   /** The standard output of {@code dsn}, which runs once for the same options. Thread-safe. */
   public String dsn(String form, String... options) {
+    return dsnOf(DATABASE, form, options);
+  }
+
+  String dsnOf(String database, String form, String... options) {
     var words = new ArrayList<>(List.of(options));
     words.addAll(
         List.of(
             "--for=" + form,
-            "--dbname=postgres",
+            "--dbname=" + database,
             "--user=" + ROLE,
-            "--sslrootcert=" + clientFile("ca.crt")));
+            "--sslrootcert=" + authority()));
     var text = Optional.ofNullable(printed.get(words)).orElseGet(() -> print(form, words));
     printed.put(words, text);
     return text;
@@ -175,8 +187,20 @@ public final class RoutedCluster implements AutoCloseable {
   public void powerOn(JvmNode node) {
     hosts.network().renew(hosts.number(node));
     address.ifPresent(it -> it.boot(hosts.number(node)));
-    poolers.start(node);
+    poolers.ifPresent(it -> it.start(node));
     node.start();
+  }
+
+  /** Replaces a host that is off with one at another address, and reloads HAProxy for it. */
+  public void replace(JvmNode node) {
+    var leader = hosts.awaitPrimary(hosts.others(node), TestCluster.TIMEOUT);
+    hosts.move(node);
+    var directory = "--dir=" + Initialized.directory(hosts);
+    leader.operate("member", "replace", node.name(), node.place().host(), directory, "--force");
+    Initialized.join(hosts, node, leader);
+    node.start();
+    UncheckedFiles.write(hosts.folder().resolve("haproxy.cfg"), clientFile("haproxy.cfg"));
+    router.reload();
   }
 
   @Override

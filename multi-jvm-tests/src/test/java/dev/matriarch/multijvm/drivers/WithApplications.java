@@ -27,10 +27,14 @@ abstract class WithApplications {
   /** Longer than HAProxy's checks and TCP's retransmissions take to react to an event. */
   private static final Duration AFTERMATH = Duration.ofMillis(2500);
 
+  /** Less than the TCP timeouts, which end a session even if HAProxy's checks have not. */
+  private static final Duration BEFORE_TCP = Duration.ofSeconds(10);
+
   protected RoutedCluster cluster;
   protected TestCluster hosts;
 
   private final List<DriverLoad> loads = new ArrayList<>();
+  private final List<DriverLoad> stopped = new ArrayList<>();
   private final List<Runnable> repairs = new ArrayList<>();
   private final AtomicInteger applications = new AtomicInteger();
 
@@ -50,12 +54,12 @@ abstract class WithApplications {
   @AfterEach
   void checkTheRows() {
     try {
-      loads.forEach(DriverLoad::close);
+      stopApplications();
       repair();
       var primary = hosts.awaitPrimary();
-      assertThat(loads).flatMap(it -> it.faultyRows(primary)).isEmpty();
+      assertThat(stopped).flatMap(it -> it.faultyRows(primary)).isEmpty();
     } finally {
-      loads.clear();
+      stopped.clear();
     }
   }
 
@@ -76,12 +80,30 @@ abstract class WithApplications {
     return all.stream().gather(Gatherers.mapConcurrent(all.size(), make)).toList();
   }
 
-  protected final DriverLoad run(List<Application> started) {
-    loads.add(cluster.run(started));
-    return loads.getLast();
+  /** An application for each driver, which writes on this route. */
+  protected final List<Application> writers(String route) {
+    return each(
+        List.of(Driver.values()), it -> cluster.writing(name(route, it), it, "--route=" + route));
   }
 
-  /** Waits until every session works after the event, and prints what the applications got. */
+  protected final void run(List<Application> started) {
+    loads.add(cluster.run(started));
+  }
+
+  /**
+   * A pool that does not check idle connections, as that of pgx 4, can report one that a fault has
+   * ended at any later time. So an event that must cause no error gets new applications.
+   */
+  protected final void stopApplications() {
+    loads.forEach(DriverLoad::close);
+    stopped.addAll(loads);
+    loads.clear();
+  }
+
+  /**
+   * Waits until every session works after the event, and prints what the applications got. None may
+   * get a read-only error: it is not a connection error, so a pool would keep that connection.
+   */
   protected final List<Experience> during(String title, Runnable event) {
     var from = Instant.now();
     try {
@@ -89,7 +111,11 @@ abstract class WithApplications {
       loads.forEach(DriverLoad::awaitProgress);
       Await.pause(AFTERMATH);
       loads.forEach(DriverLoad::awaitProgress);
-      return since(from);
+      var all = since(from);
+      assertThat(all)
+          .flatMap(Experience::errors)
+          .noneMatch(it -> it.contains("read-only transaction"));
+      return all;
     } finally {
       System.out.printf("%s, %s, from %s:%n", hosts.logs().getFileName(), title, from);
       since(from).forEach(it -> System.out.println("  " + it));
@@ -114,6 +140,43 @@ abstract class WithApplications {
         .isEmpty();
   }
 
+  /** Asserts that HAProxy's checks have ended the sessions on a host, and not TCP's timeouts. */
+  protected static void assertSessionsEndedWithTheHost(List<Experience> experiences) {
+    assertThat(experiences)
+        .as("the host had sessions")
+        .anyMatch(it -> !it.errors().isEmpty())
+        .as("HAProxy's checks ended them")
+        .allMatch(it -> it.pause().compareTo(BEFORE_TCP) < 0);
+  }
+
+  /** Makes the hosts unreachable for this time. */
+  protected final void interrupt(List<JvmNode> nodes, int milliseconds) {
+    var reconnect = hosts.network().interrupt(nodes.stream().map(hosts::number).toList());
+    Await.pause(Duration.ofMillis(milliseconds));
+    reconnect.run();
+  }
+
+  /** Separates a standby from the other members, but not from HAProxy. */
+  protected final void cutOff(JvmNode standby) {
+    var network = hosts.network();
+    var own = hosts.number(standby);
+    for (var member : hosts.others(standby)) {
+      var other = hosts.number(member);
+      network.cutWay(own, other);
+      network.cutWay(other, own);
+      toRepair(() -> {
+        network.openWay(own, other);
+        network.openWay(other, own);
+      });
+    }
+  }
+
+  protected final void restartAgent(JvmNode node) {
+    node.killAgent();
+    node.start();
+    cluster.awaitReady();
+  }
+
   /** Registers what undoes a fault, so that the next test does not inherit it. */
   protected final void toRepair(Runnable repair) {
     repairs.add(repair);
@@ -124,6 +187,11 @@ abstract class WithApplications {
     while (!repairs.isEmpty()) {
       repairs.removeLast().run();
     }
+  }
+
+  protected final void repairAndAwait() {
+    repair();
+    cluster.awaitReady();
   }
 
   protected final void powerOff(JvmNode node) {

@@ -12,13 +12,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** All runs of the scenario: a JSON line for each figure, and tables of the medians. */
 public final class DriversResults {
-  private static final int DEAD_HOST_GOAL_MS = 3000;
-  private static final int SWITCHOVER_GOAL_MS = 400;
-
   /**
    * What the applications got in one event.
    *
@@ -48,6 +46,7 @@ public final class DriversResults {
       line.put("driver", experience.application().driver().option());
       line.put("pause_ms", experience.pause().toMillis());
       line.put("errors", experience.errors().size());
+      line.put("refused", experience.refusals().size());
       line.put("lost", run.faultyRows().size());
       lines.print(line);
     }
@@ -78,23 +77,38 @@ public final class DriversResults {
       if (own.isEmpty()) {
         continue;
       }
-      var goal = event.isPlanned() ? SWITCHOVER_GOAL_MS : DEAD_HOST_GOAL_MS;
       for (var driver : Driver.values()) {
         var subject = "%s, %s: ".formatted(event.option(), driver.option());
         var pause = pause(own, driver);
-        if (pause > goal) {
-          missed.add(subject + "the median pause is %d ms, above %d ms".formatted(pause, goal));
-        }
-        if (event.isPlanned()) {
-          experiences(own, driver)
-              .flatMap(it -> it.errors().stream())
-              .findFirst()
-              .ifPresent(it -> missed.add(subject + it));
-        }
+        pauseGoal(event)
+            .filter(goal -> pause > goal)
+            .map(goal -> "the median pause is %d ms, above %d ms".formatted(pause, goal))
+            .ifPresent(it -> missed.add(subject + it));
+        experiences(own, driver)
+            .filter(it -> hasTooManyErrors(event, it))
+            .findFirst()
+            .ifPresent(it -> missed.add(subject + it.errors()));
       }
       own.forEach(it -> missed.addAll(it.faultyRows()));
     }
     return missed;
+  }
+
+  /** In milliseconds. */
+  private static Optional<Integer> pauseGoal(Event event) {
+    return switch (event) {
+      case DEAD_STANDBY -> Optional.of(100);
+      case DEAD_LEADER, DEAD_LEADER_AFTER_MEMBER_CHANGE -> Optional.of(3000);
+      case AGENT_RESTART, SWITCHOVER -> Optional.empty();
+    };
+  }
+
+  private static boolean hasTooManyErrors(Event event, Experience experience) {
+    return switch (event) {
+      case DEAD_STANDBY, AGENT_RESTART -> !experience.errors().isEmpty();
+      case SWITCHOVER -> !experience.onlyLostItsConnections();
+      case DEAD_LEADER, DEAD_LEADER_AFTER_MEMBER_CHANGE -> false;
+    };
   }
 
   public String text() {

@@ -4,13 +4,11 @@ import dev.matriarch.multijvm.os.Choice;
 
 /** What happens while the applications write. */
 enum Event implements Choice {
-  DEAD_LEADER,
   DEAD_STANDBY,
+  /** The leader's agent is killed, and started again. */
+  AGENT_RESTART,
   SWITCHOVER,
-  /** With one application, so that the others take no CPU time from the cluster. */
-  SWITCHOVER_ALONE;
-
-  boolean isPlanned() {
-    return this == SWITCHOVER || this == SWITCHOVER_ALONE;
-  }
+  DEAD_LEADER,
+  /** The applications have run since before the change, and its reload of HAProxy. */
+  DEAD_LEADER_AFTER_MEMBER_CHANGE
 }

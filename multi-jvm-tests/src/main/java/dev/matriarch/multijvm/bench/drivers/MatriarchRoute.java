@@ -5,10 +5,10 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.drivers.Driver;
 import dev.matriarch.multijvm.drivers.DriverLoad;
 import dev.matriarch.multijvm.drivers.RoutedCluster;
-import java.util.List;
+import java.util.stream.Stream;
 
-/** The recommended route, with the files of {@code init} and the strings of {@code dsn}. */
-record MatriarchRoute(RoutedCluster cluster) implements PooledRoute {
+/** The default route, with the files of {@code init} and the strings of {@code dsn}. */
+record MatriarchRoute(RoutedCluster cluster) implements Route {
   @Override
   public TestCluster hosts() {
     return cluster.hosts();
@@ -20,10 +20,10 @@ record MatriarchRoute(RoutedCluster cluster) implements PooledRoute {
   }
 
   @Override
-  public DriverLoad startApplications(List<Driver> drivers, String suffix) {
+  public DriverLoad startApplications(String suffix) {
     return cluster.run(
-        drivers.stream()
-            .map(it -> cluster.writing(it.option() + suffix, it, "--route=pooled"))
+        Stream.of(Driver.values())
+            .map(it -> cluster.writing(it.option() + suffix, it, "--route=direct"))
             .toList());
   }
 
@@ -33,8 +33,23 @@ record MatriarchRoute(RoutedCluster cluster) implements PooledRoute {
   }
 
   @Override
+  public void killAgent(JvmNode member) {
+    member.killAgent();
+  }
+
+  @Override
+  public void startAgent(JvmNode member) {
+    member.start();
+  }
+
+  @Override
   public void powerOn(JvmNode host) {
     cluster.powerOn(host);
+  }
+
+  @Override
+  public void replace(JvmNode host) {
+    cluster.replace(host);
   }
 
   @Override

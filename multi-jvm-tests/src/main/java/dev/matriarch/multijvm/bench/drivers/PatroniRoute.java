@@ -7,18 +7,13 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.multijvm.cluster.Unpacked;
 import dev.matriarch.multijvm.drivers.Application;
 import dev.matriarch.multijvm.drivers.Driver;
 import dev.matriarch.multijvm.drivers.DriverLoad;
-import dev.matriarch.multijvm.os.UncheckedFiles;
-import java.util.List;
+import java.util.stream.Stream;
 
-/**
- * The same programs as they are usually set up with Patroni, which controls no PgBouncer: each
- * PgBouncer serves its own host's server, and HAProxy chooses that of the primary.
- */
-final class PatroniRoute implements PooledRoute {
+/** The same applications and the shipped {@code haproxy.cfg}, in front of Patroni. */
+final class PatroniRoute implements Route {
   private final BusyCluster cluster;
   private final TestCluster hosts;
   private final Router router;
@@ -28,8 +23,7 @@ final class PatroniRoute implements PooledRoute {
     hosts = cluster.hosts();
     cluster.startPatroni(settings);
     DriverLoad.createTables(cluster.awaitHealthyPrimary());
-    hosts.nodes().forEach(this::startPgBouncer);
-    router = Router.start(hosts, Router.configuration(hosts).replace(":5432", ":6432"));
+    router = Router.start(hosts);
   }
 
   static PatroniRoute start() {
@@ -41,37 +35,6 @@ final class PatroniRoute implements PooledRoute {
       cluster.close();
       throw e;
     }
-  }
-
-  /** With the pool settings of the shipped {@code pgbouncer.ini}. */
-  private void startPgBouncer(JvmNode host) {
-    var users = host.folder().resolve("userlist.txt");
-    var file = host.folder().resolve("pgbouncer.ini");
-    UncheckedFiles.write(users, "\"postgres\" \"%s\"\n".formatted(NodeFile.PASSWORD));
-    UncheckedFiles.write(
-        file,
-        """
-        [databases]
-        * = host=%s port=5432
-        [pgbouncer]
-        listen_addr = *
-        listen_port = 6432
-        unix_socket_dir =
-        auth_type = scram-sha-256
-        auth_file = %s
-        pool_mode = transaction
-        default_pool_size = 20
-        max_client_conn = 800
-        server_login_retry = 0.1
-        ignore_startup_parameters = extra_float_digits
-        """
-            .formatted(host.place().host(), users));
-    hosts
-        .asPostgres(Unpacked.path("pgbouncer", PGBOUNCER).toString(), file.toString())
-        .inside(host.place().namespace())
-        .from(host.folder())
-        .asService()
-        .start(hosts.logs().resolve(host + ".pgbouncer.log"));
   }
 
   @Override
@@ -87,17 +50,16 @@ final class PatroniRoute implements PooledRoute {
   }
 
   @Override
-  public DriverLoad startApplications(List<Driver> drivers, String suffix) {
+  public DriverLoad startApplications(String suffix) {
     var primary = awaitReady();
     return DriverLoad.start(
         hosts,
         NodeFile.PASSWORD,
-        drivers.stream()
+        Stream.of(Driver.values())
             .map(it -> Application.writing(it.option() + suffix, it, dsn(primary, it)))
             .toList());
   }
 
-  /** The port that follows the primary is the one that {@code dsn} calls direct. */
   private String dsn(JvmNode node, Driver driver) {
     return node.terminal(
             "dsn",
@@ -121,9 +83,25 @@ final class PatroniRoute implements PooledRoute {
   }
 
   @Override
+  public void killAgent(JvmNode member) {
+    cluster.killAgent(member);
+  }
+
+  @Override
+  public void startAgent(JvmNode member) {
+    cluster.startAgent(member);
+  }
+
+  @Override
   public void powerOn(JvmNode host) {
     cluster.powerOn(host);
-    startPgBouncer(host);
+  }
+
+  /** Patroni needs no command for that, so the same host returns. */
+  @Override
+  public void replace(JvmNode host) {
+    powerOn(host);
+    router.reload();
   }
 
   @Override

@@ -12,14 +12,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Runs pgbench on a plain server, on the cluster's primary, and through HAProxy's ports. */
+/** Runs pgbench on a plain server, on the cluster's primary, and through HAProxy. */
 final class RouteCost {
   /** Each target adds one thing to the one before it. */
   enum Target implements Choice {
     PLAIN,
     QUORUM,
-    DIRECT,
-    POOLED
+    DIRECT
   }
 
   /** One client shows the latency, and many the throughput. */
@@ -117,9 +116,8 @@ final class RouteCost {
     command.add(
         switch (target) {
           case PLAIN -> plain;
-          case QUORUM -> cluster.dsn("libpq");
+          case QUORUM -> cluster.dsn("libpq", "--route=host-list");
           case DIRECT -> cluster.dsn("libpq", "--route=direct");
-          case POOLED -> cluster.dsn("libpq", "--route=pooled");
         });
     return new Launch(command)
         .inside(Optional.of(cluster.hosts().network().clients()))

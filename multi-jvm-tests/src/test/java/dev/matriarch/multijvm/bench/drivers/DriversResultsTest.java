@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -29,19 +30,37 @@ final class DriversResultsTest {
     add(Product.MATRIARCH, Event.DEAD_LEADER, 2000, List.of("reset"), List.of());
     assertThat(results.missedGoals()).isEmpty();
 
-    add(Product.MATRIARCH, Event.DEAD_STANDBY, 3100, List.of(), List.of());
+    add(Product.MATRIARCH, Event.DEAD_STANDBY, 110, List.of(), List.of());
     assertThat(results.missedGoals())
-        .containsExactly("dead-standby, django: the median pause is 3100 ms, above 3000 ms");
+        .containsExactly("dead-standby, django: the median pause is 110 ms, above 100 ms");
   }
 
   @Test
-  void oneErrorInASwitchoverOrOneLostRowMissesAGoal() {
-    add(Product.MATRIARCH, Event.SWITCHOVER, 300, List.of("reset"), List.of());
+  void oneErrorInARestartOfTheAgentOrOneLostRowMissesAGoal() {
+    add(Product.MATRIARCH, Event.AGENT_RESTART, 300, List.of("reset"), List.of());
     add(Product.MATRIARCH, Event.SWITCHOVER, 300, List.of(), List.of());
     add(Product.MATRIARCH, Event.SWITCHOVER, 300, List.of(), List.of("lost: django 0 7"));
 
     assertThat(results.missedGoals())
-        .containsExactly("switchover, django: reset", "lost: django 0 7");
+        .containsExactly("agent-restart, django: [reset]", "lost: django 0 7");
+  }
+
+  @Test
+  void aSwitchoverMayCostEachConnectionOneError() {
+    add(Product.MATRIARCH, Event.SWITCHOVER, 900, Collections.nCopies(4, "reset"), List.of());
+    assertThat(results.missedGoals()).isEmpty();
+
+    add(Product.MATRIARCH, Event.SWITCHOVER, 900, Collections.nCopies(5, "reset"), List.of());
+    assertThat(results.missedGoals()).hasSize(1);
+  }
+
+  @Test
+  void oneRefusedConnectionInASwitchoverMissesTheGoal() {
+    var refusal = "OperationalError: connection failed: server closed the connection unexpectedly";
+    add(Product.MATRIARCH, Event.SWITCHOVER, 900, List.of(refusal), List.of());
+
+    assertThat(results.missedGoals())
+        .containsExactly("switchover, django: [%s]".formatted(refusal));
   }
 
   @Test

@@ -2,26 +2,28 @@ package dev.matriarch.multijvm.bench.drivers;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.multijvm.drivers.Driver;
 import dev.matriarch.multijvm.drivers.DriverLoad;
-import java.util.List;
 
-/** A cluster of three with a PgBouncer on each member, and HAProxy on the clients' host. */
-sealed interface PooledRoute extends AutoCloseable permits MatriarchRoute, PatroniRoute {
-  /** The version of PgBouncer for both systems, as {@code pgbouncer.sh} names it. */
-  String PGBOUNCER = "newest";
-
+/** A cluster of three, and HAProxy on the clients' host, whose port 5000 routes to the primary. */
+sealed interface Route extends AutoCloseable permits MatriarchRoute, PatroniRoute {
   TestCluster hosts();
 
   /** Waits until all members are healthy and HAProxy knows it, and returns the primary. */
   JvmNode awaitReady();
 
   /** Starts one writing application for each driver. The suffix makes their names unique. */
-  DriverLoad startApplications(List<Driver> drivers, String suffix);
+  DriverLoad startApplications(String suffix);
 
   void switchOver(JvmNode leader);
 
+  void killAgent(JvmNode member);
+
+  void startAgent(JvmNode member);
+
   void powerOn(JvmNode host);
+
+  /** Gives the cluster its third member back, and reloads HAProxy as after any member change. */
+  void replace(JvmNode host);
 
   @Override
   void close();

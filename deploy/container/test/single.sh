@@ -8,7 +8,8 @@ define_solo() {
   mkdir -p "$work"/{scripts,local}
   (umask 077 && echo "$odd_password" >"$work/password")
   jq -n --arg work "$work" --arg database "$odd_database" '{image: "matriarch", hostname: "solo",
-    environment: {PATRONI_CLUSTER_MEMBERS: "solo", PATRONI_REPLICATION_PASSWORD: "one", PATRONI_RESTAPI_PASSWORD: "two", POSTGRES_USER: "owner",
+    environment: {PATRONI_CLUSTER_MEMBERS: "solo", PATRONI_CLUSTER_TRUSTED_NETWORK: "true",
+      PATRONI_REPLICATION_PASSWORD: "one", PATRONI_RESTAPI_PASSWORD: "two", POSTGRES_USER: "owner",
       POSTGRES_PASSWORD_FILE: "/run/secrets/password", POSTGRES_DB: $database, POSTGRES_INITDB_ARGS: "--wal-segsize \"4\""},
     volumes: [{source: "solo", target: "/var/lib/postgresql"}, {source: "\($work)/password", target: "/run/secrets/password"},
       {source: "\($work)/scripts", target: "/docker-entrypoint-initdb.d"}, {source: "\($work)/local", target: "/etc/matriarch"}]}' |

@@ -32,13 +32,25 @@ public final class SettingsWarnings {
   /** One sentence or two each; none contains a password. */
   public static List<String> of(AgentSettings settings) {
     var found = new SettingsWarnings(settings);
-    found.checkRestApi();
     found.checkAgentPort();
     found.checkPasswords();
     found.checkMembers();
     hbaLines(settings)
         .forEach((key, lines) -> found.warnings.addAll(SettingsRisks.trust(key, lines)));
     return List.copyOf(found.warnings);
+  }
+
+  /**
+   * Why this member must not bootstrap a cluster. For a cluster that exists these are only
+   * warnings, because a refusal would be an outage.
+   */
+  public static Optional<String> bootstrapObstacle(AgentSettings settings) {
+    var found = new SettingsWarnings(settings);
+    found.checkAgentPort();
+    found.checkPasswords();
+    return Optional.of(String.join(" ", found.warnings))
+        .filter(it -> !it.isEmpty())
+        .map("no new cluster is created, because %s Then restart the agents"::formatted);
   }
 
   /** The lines for {@code pg_hba.conf}, by the key that has them. */
@@ -51,28 +63,15 @@ public final class SettingsWarnings {
     return lines;
   }
 
-  private void checkRestApi() {
-    var rest = settings.restApi();
-    var isProtected =
-        rest.authentication().isPresent()
-            || !rest.allowlist().equals(RestApiSettings.Allowlist.ANYWHERE)
-            || rest.tls()
-                .filter(it -> it.verifyClient() != RestApiSettings.VerifyClient.NONE)
-                .isPresent();
-    if (!isProtected && !ListenAddress.isLoopback(rest.listen().host())) {
-      warnings.add(
-          ("the REST API on %s requires no login: any client that can connect can reconfigure the"
-                  + " cluster and run commands as PostgreSQL's user. Set restapi.authentication.")
-              .formatted(rest.listen()));
-    }
-  }
-
   private void checkAgentPort() {
     var cluster = settings.cluster();
-    if (cluster.tls().isEmpty() && !ListenAddress.isLoopback(cluster.listen().host())) {
+    if (cluster.tls().isEmpty()
+        && !cluster.trustedNetwork()
+        && !ListenAddress.isLoopback(cluster.listen().host())) {
       warnings.add(
           ("the agent port %s is not protected: any client that can connect can act as a member,"
-                  + " and bypass the REST login. Set cluster.tls.")
+                  + " and bypass the REST login. Set cluster.tls, or cluster.trusted_network: true"
+                  + " (PATRONI_CLUSTER_TRUSTED_NETWORK) if only the members can reach it.")
               .formatted(cluster.listen()));
     }
   }

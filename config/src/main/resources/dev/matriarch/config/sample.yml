@@ -23,8 +23,9 @@ cluster:
   # The agent's state directory, which includes its vote. It must be on persistent storage, and
   # outside the PostgreSQL data directory. Required on a witness.
   data_dir: /var/lib/matriarch       # default: postgresql.data_dir with the suffix .matriarch
-  # Mutual TLS between the agents; PEM files. Without it any client that reaches port 7400 can
-  # vote and bypass REST API authentication. "matriarch certificate" creates the files.
+  # A new cluster needs either tls or this key, which states that only the members can reach port 7400.
+  # trusted_network: true
+  # Mutual TLS between the agents; PEM files. "matriarch certificate" creates the files.
   # tls:
   #   certfile: /etc/matriarch/member.crt
   #   keyfile: /etc/matriarch/member.key

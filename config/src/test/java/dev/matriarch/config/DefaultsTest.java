@@ -43,7 +43,7 @@ class DefaultsTest {
         new AgentSettings(
             new NodeId("node1"),
             "main",
-            new ClusterSettings(at, at, members, members, own, Optional.empty()),
+            new ClusterSettings(at, at, members, members, own, Optional.empty(), false),
             Optional.empty(),
             new RestApiSettings(
                 new Endpoint("10.0.0.1", 8008),

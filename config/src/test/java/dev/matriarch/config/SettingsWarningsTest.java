@@ -40,7 +40,6 @@ class SettingsWarningsTest {
       delimiter = '|',
       textBlock =
           """
-          authentication: .username.* | ui: true | REST API on 0.0.0.0:8008 requires no login
           tls: .* | listen: 0.0.0.0 | agent port 0.0.0.0:7400 is not protected
           password: one | password: change-me | restapi.authentication.password
           two | change-me-1 | superuser.password
@@ -65,8 +64,8 @@ class SettingsWarningsTest {
       delimiter = '|',
       textBlock =
           """
-          authentication: .username.* | allowlist: [10.0.0.9]
-          authentication: .username.* | allowlist_include_members: true
+          authentication: .username.* | ui: true
+          tls: .* | trusted_network: true
           a: 10.0.0.1 | a: 10.0.0.2:7401
           10.0.0.2:5432 | 192.168.0.2:5432
           local all all | host all all 127.0.0.1/32
@@ -75,6 +74,26 @@ class SettingsWarningsTest {
           """)
   void otherProtectionsAndLayoutsHaveNone(String before, String after) {
     assertThat(warnings(SECURED.replaceAll(before, after))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          tls: .* | listen: 0.0.0.0 | true
+          tls: .* | listen: 127.0.0.1 | false
+          tls: .* | trusted_network: true | false
+          password: one | password: change-me | true
+          three | change-me | true
+          , c: 10.0.0.3 | '' | false
+          """)
+  void anOpenAgentPortOrAnExamplePasswordPreventsABootstrap(
+      String before, String after, boolean isRefused) {
+    var settings = Loading.loaded(SettingsLoader.parse(SECURED.replaceAll(before, after)));
+
+    assertThat(SettingsWarnings.bootstrapObstacle(settings.settings()).isPresent())
+        .isEqualTo(isRefused);
   }
 
   @Test
@@ -98,6 +117,6 @@ class SettingsWarningsTest {
             + " data_dir: /srv/a}}";
 
     assertThat(warnings(yaml)).isEmpty();
-    assertThat(warnings(yaml.replace("127.0.0.1", "10.0.0.1"))).hasSize(2);
+    assertThat(warnings(yaml.replace("127.0.0.1", "10.0.0.1"))).hasSize(1);
   }
 }

@@ -6,6 +6,8 @@ import dev.matriarch.config.settings.RestApiSettings.VerifyClient;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.postgres.os.BackgroundTask;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * Authorizes requests by allowlist, client certificate and password, as far as each is configured.
- * An operator's certificate replaces the last two.
+ * An operator's certificate replaces the last two. If none of them applies, only this host and the
+ * members are admitted, because the dynamic configuration names commands.
  *
  * @param members the hosts of all members' REST APIs
  */
@@ -45,7 +48,36 @@ record AccessControl(RestPort port, Supplier<List<String>> members) {
    * @param authorization the value of the Authorization header
    */
   CompletionStage<Admission> admit(Caller caller, Optional<String> authorization) {
-    return decide(caller, authorization, port.settings().allowlist());
+    var allowlist = port.settings().allowlist();
+    return decide(caller, authorization, allowlist)
+        .thenCompose(it ->
+            it.equals(Admission.ANONYMOUS) && allowlist.equals(RestApiSettings.Allowlist.ANYWHERE)
+                ? admitOwnHosts(caller.address())
+                : CompletableFuture.completedFuture(it));
+  }
+
+  private CompletionStage<Admission> admitOwnHosts(InetAddress caller) {
+    if (caller.isLoopbackAddress()) {
+      return CompletableFuture.completedFuture(Admission.ANONYMOUS);
+    }
+    return CompletableFuture.supplyAsync(
+        () ->
+            isThisHost(caller) || isMember(caller)
+                ? Admission.ANONYMOUS
+                : Admission.ANONYMOUS.forbidden(
+                    "the REST API has no login, so only the members' hosts may send this request."
+                        + " Set restapi.authentication or restapi.allowlist on all members, and"
+                        + " run `matriarch reload` on one of them."),
+        BackgroundTask.executor("allowlist"));
+  }
+
+  /** A command that connects to another address than loopback also comes from that address. */
+  private static boolean isThisHost(InetAddress caller) {
+    try {
+      return NetworkInterface.getByInetAddress(caller) != null;
+    } catch (SocketException e) {
+      return false;
+    }
   }
 
   /**
@@ -123,8 +155,11 @@ record AccessControl(RestPort port, Supplier<List<String>> members) {
                   case AllowedHost.Network network -> network.contains(caller);
                   case AllowedHost.Named(var name) -> addresses(name).anyMatch(caller::equals);
                 })
-        || (allowlist.members()
-            && members.get().stream().flatMap(AccessControl::addresses).anyMatch(caller::equals));
+        || (allowlist.members() && isMember(caller));
+  }
+
+  private boolean isMember(InetAddress caller) {
+    return members.get().stream().flatMap(AccessControl::addresses).anyMatch(caller::equals);
   }
 
   private static Stream<InetAddress> addresses(String host) {

@@ -56,8 +56,29 @@ class AccessControlTest {
   }
 
   @Test
-  void withoutAListEverybodyMayPass() {
-    assertThat(denied("192.0.2.1", false)).isEmpty();
+  void withoutALoginOrAListOnlyLoopbackAndTheMembersMayPass() {
+    assertThat(denied("127.0.0.1", false)).isEmpty();
+    assertThat(denied("::1", false)).isEmpty();
+    assertThat(denied("10.0.0.2", false)).isEmpty();
+    assertThat(denied("192.0.2.1", false).map(Answer::status)).contains(403);
+  }
+
+  @Test
+  void aLoginIsAcceptedFromAnyAddress() {
+    var login = new Login("admin", "secret");
+    var admission =
+        gate(false, Optional.of(login))
+            .admit(caller("192.0.2.1"), Optional.of(BasicAuth.header(login)));
+
+    assertThat(admission.toCompletableFuture().join().isLogin()).isTrue();
+  }
+
+  @Test
+  void withoutAListALeaderThatIsNoLongerAMemberMayMakeAFailsafeCall() {
+    var admission =
+        gate(false, Optional.empty()).admitLeader(caller("192.0.2.1"), Optional.empty());
+
+    assertThat(admission.toCompletableFuture().join().refusal()).isEmpty();
   }
 
   @Test

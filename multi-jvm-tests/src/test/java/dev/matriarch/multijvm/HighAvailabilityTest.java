@@ -7,6 +7,8 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.Place;
+import dev.matriarch.multijvm.cluster.Rest;
 import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -14,6 +16,7 @@ import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.trial.Trial;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,7 +54,7 @@ class HighAvailabilityTest {
       var etcd = EtcdServers.start(List.of(4), cluster.network()::join, cluster.folder());
       cluster.useEtcd(etcd.hosts());
       cluster.startAll();
-      cluster.awaitHealthy();
+      assertOnlyMembersMayReload(cluster, cluster.awaitHealthy());
       try (var router = Router.start(cluster)) {
         var steps = new Steps(cluster, router);
         steps.underWrites("power loss with etcd", steps::cutPower);
@@ -65,6 +68,18 @@ class HighAvailabilityTest {
             leader.query(
                 "SELECT DISTINCT type FROM pg_hba_file_rules WHERE address <> '127.0.0.1'"))
         .containsExactly("hostssl");
+  }
+
+  /** The cluster has no login and no allowlist. */
+  private static void assertOnlyMembersMayReload(TestCluster cluster, JvmNode node) {
+    var other = cluster.others(node).getFirst().place().namespace();
+    assertThat(reload(node, other)).as("from another member").isEqualTo(202);
+    assertThat(reload(node, Optional.of(cluster.network().clients()))).isEqualTo(403);
+  }
+
+  private static int reload(JvmNode node, Optional<String> from) {
+    var api = new Place(node.place().host(), 0, node.place().restPort(), 0, from);
+    return new Rest(api).post("/reload", "", TestCluster.TIMEOUT).status();
   }
 
   private record Steps(TestCluster cluster, Router router) {

@@ -2,6 +2,7 @@ package dev.matriarch.actors.operation;
 
 import dev.matriarch.backup.recovery.BackupBootstrap;
 import dev.matriarch.backup.recovery.EmptyClusterCheck;
+import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
@@ -205,20 +206,29 @@ public final class Operations {
         : work;
   }
 
+  private Supplier<OperationResult> bootstrap(Operation operation, Supplier<Outcome> work) {
+    return plain(
+        operation,
+        () ->
+            SettingsWarnings.bootstrapObstacle(host.agent())
+                .<Outcome>map(Outcome.Failed::new)
+                .orElseGet(work));
+  }
+
   private Supplier<OperationResult> work(
       Decision decision, NodeState node, Optional<ArchiveBacklog> backlog) {
     var dynamic = node.dynamic();
 
     return switch (decision) {
       case Decision.Initialise _ ->
-          plain(
+          bootstrap(
               Operation.INITDB,
               () ->
                   EmptyClusterCheck.obstacle(host, dynamic)
                       .<Outcome>map(Outcome.Failed::new)
                       .orElseGet(() -> host.initialise(dynamic, deadlineMs::get, watching)));
       case Decision.Restore _ ->
-          plain(
+          bootstrap(
               Operation.CUSTOM_BOOTSTRAP,
               () ->
                   host.agent().bootstrap().method() instanceof BootstrapMethod.FromBackup source

@@ -41,7 +41,7 @@ final class ConfigurationCheckTest {
     assertThat(err.toString().lines())
         .filteredOn(it -> it.contains(".password is a publicly known"))
         .hasSize(4);
-    assertThat(err.toString()).doesNotContain("requires no login", "is not protected");
+    assertThat(err.toString()).doesNotContain("is not protected");
     assertThat(out.toString()).isEqualToIgnoringNewLines("the configuration is valid");
   }
 

@@ -34,6 +34,7 @@ public final class ClusterSection {
   private final Section section;
   private final SortedMap<NodeId, Endpoint> current;
   private final Optional<Tls> tls;
+  private final boolean trustedNetwork;
 
   /**
    * Reads the section.
@@ -79,6 +80,7 @@ public final class ClusterSection {
             .orElse(MemberList.NONE);
     current = name.map(it -> list.merged(it, configured)).orElse(configured);
     tls = tls();
+    trustedNetwork = section.flag("trusted_network").orElse(false);
     section.finish(Map.of());
   }
 
@@ -90,7 +92,8 @@ public final class ClusterSection {
         current,
         members,
         dataDir.orElseThrow(),
-        tls);
+        tls,
+        trustedNetwork);
   }
 
   /** Whether {@code members} is set. An invalid value counts as set, and is reported separately. */

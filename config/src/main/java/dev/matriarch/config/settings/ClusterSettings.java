@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  * @param written {@code cluster.members}
  * @param dataDir the directory for the voter state, the guardian's files and the password file;
  *     never inside the PostgreSQL data directory
+ * @param trustedNetwork the operator vouches that only members can reach the agent port
  */
 public record ClusterSettings(
     Endpoint listen,
@@ -25,7 +26,8 @@ public record ClusterSettings(
     SortedMap<NodeId, Endpoint> members,
     SortedMap<NodeId, Endpoint> written,
     Path dataDir,
-    Optional<Tls> tls) {
+    Optional<Tls> tls,
+    boolean trustedNetwork) {
   /**
    * The agent's copy of the member's key and of its certificate in effect, for PostgreSQL and
    * PgBouncer. The agent cannot write a renewed certificate to {@code certfile}, which belongs to

@@ -24,6 +24,7 @@ public record ReloadedSettings(AgentSettings inForce, List<String> needRestart) 
           new Fixed("cluster.members", it -> it.cluster().written()),
           new Fixed("cluster.data_dir", it -> it.cluster().dataDir()),
           new Fixed("cluster.tls", it -> it.cluster().tls()),
+          new Fixed("cluster.trusted_network", it -> it.cluster().trustedNetwork()),
           new Fixed("etcd3", AgentSettings::store),
           new Fixed("restapi.listen", it -> it.restApi().listen()),
           new Fixed("restapi.connect_address", it -> it.restApi().connectAddress()),

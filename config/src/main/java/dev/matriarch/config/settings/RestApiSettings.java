@@ -56,7 +56,7 @@ public record RestApiSettings(
    * @param members whether the members' hosts are included
    */
   public record Allowlist(List<AllowedHost> hosts, boolean members) {
-    /** No restriction. */
+    /** No list: a client that logs in may come from any address. */
     public static final Allowlist ANYWHERE = new Allowlist(List.of(), false);
 
     public Allowlist {

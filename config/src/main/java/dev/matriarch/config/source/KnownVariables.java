@@ -101,7 +101,7 @@ public final class KnownVariables {
     table.add("", Form.TEXT, "name", "scope", "namespace", "thread_pool_size", "thread_stack_size");
     table.add("", Form.TEXT, "site");
     table.add("cluster", Form.MEMBERS, "members");
-    table.add("cluster", Form.TEXT, "connect_address", "listen", "data_dir");
+    table.add("cluster", Form.TEXT, "connect_address", "listen", "data_dir", "trusted_network");
     table.add("cluster.tls", Form.TEXT, "certfile", "keyfile", "cafile");
     table.add("cluster.tls", Form.LIST, "names");
     table.add("restapi", Form.TEXT, "listen", "connect_address", "certfile", "keyfile");

@@ -15,6 +15,7 @@ public final class NodeFile {
   public static final long LAG_MAX = 1 << 20;
 
   private static final String POSTGRESQL = "\npostgresql:\n";
+  private static final String STATE = "  data_dir: /var/lib/matriarch\n";
   private static final String HBA = "  pg_hba:\n";
 
   private NodeFile() {}
@@ -37,6 +38,7 @@ public final class NodeFile {
         Example.before(example, POSTGRESQL)
             .replace("scope: main", "scope: trial")
             .replace("name: node1", "name: " + name)
+            .replace(STATE, own.namespace().isEmpty() ? STATE : "  trusted_network: true\n" + STATE)
             .replace("0.0.0.0:8008", scalar(own.listening().rest()))
             .replace("0.0.0.0:7400", scalar(own.listening().agent()))
             .replace("10.0.0.1:8008", scalar(own.rest()))

@@ -61,7 +61,7 @@ bootstrap:
     # fence_timeout: 2               # in synchronous mode, stop a primary without a quorum after this long;
                                      # default: ttl
     synchronous_mode: quorum         # quorum: any standby can confirm a commit; on: only selected standbys;
-                                     # off (default): asynchronous, so a failover can lose the latest commits
+                                     # off: asynchronous, so a failover can lose the latest commits
     synchronous_mode_strict: false   # true: block commits while no synchronous standby is available
     synchronous_catchup_timeout: 15  # without strict mode: how long commits wait for a standby that is catching up
     synchronous_node_count: 1        # number of standbys that must confirm each commit

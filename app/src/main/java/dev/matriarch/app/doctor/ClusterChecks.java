@@ -6,6 +6,7 @@ import static dev.matriarch.app.doctor.Check.VERSIONS;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.doctor.Finding.Status;
+import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.ExplainReport;
 import java.util.ArrayList;
@@ -107,6 +108,13 @@ public final class ClusterChecks {
                 "the versions of the agents differ: " + listed(versions),
                 "Install the same version everywhere, then run `matriarch restart-agent`.")
             : VERSIONS.ok("the agents have the same version: " + listed(versions)));
+    if (agents.client().config().filter(it -> !it.hasNonNull(SynchronousKeys.MODE)).isPresent()) {
+      findings.add(
+          Check.CONFIGURATION.error(
+              "synchronous_mode is not set, so a failover can lose acknowledged commits",
+              "Run `matriarch edit-config -s synchronous_mode=quorum`, or accept that with"
+                  + " synchronous_mode=off."));
+    }
     // A stopped cluster has no failover. Its condition names the cause and the cure.
     if (agents.cluster().stoppedLeader().isPresent()) {
       return findings;

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.CreatedSlots;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -97,7 +98,10 @@ public sealed interface SettingsChange {
     if (!ClusterRecord.isPause(config) || ClusterRecord.hasLeftoverStop(current)) {
       config.keySet().removeAll(ClusterRecord.STOP_KEYS);
     }
-    var mistakes = SettingsReview.mistakes(current, config);
+    var mistakes = new ArrayList<>(SettingsReview.mistakes(current, config));
+    if (replaces) {
+      mistakes.addAll(SettingsReview.omissions(current, config));
+    }
     return mistakes.isEmpty()
         ? new Proposed(
             ScheduledSwitchover.put(ScheduledSwitchover.in(record), config),

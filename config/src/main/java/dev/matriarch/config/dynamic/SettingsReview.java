@@ -41,6 +41,22 @@ public final class SettingsReview {
         .toList();
   }
 
+  /**
+   * Why a whole configuration must not replace {@code before}, a sentence each. A script's file
+   * that predates a safety key would otherwise turn it off.
+   */
+  static List<String> omissions(Map<String, Object> before, Map<String, Object> after) {
+    var inForce = DynamicSettingsReader.read(before).settings();
+    return Stream.concat(
+            SynchronousKeys.enabledKeys(inForce.synchronous()).stream(),
+            inForce.security().enabledKeys().stream())
+        .filter(it -> at(after, it).isEmpty())
+        .map(it ->
+            "%s is %s now, and missing in the new configuration. Write that value to keep it, or another to change it."
+                .formatted(it, at(before, it).orElseThrow()))
+        .toList();
+  }
+
   /** The size without {@code pause}, so that a cluster at the size limit can still be paused. */
   private static JsonSize size(Map<String, Object> config) {
     var counted = new LinkedHashMap<>(config);

@@ -29,7 +29,9 @@ public final class SynchronousKeys {
               + " characters, or set synchronous_mode to off.")
           .formatted(IncarnationName.NODE_MAX);
 
-  private static final String MODE = "synchronous_mode";
+  public static final String MODE = "synchronous_mode";
+
+  private static final int SYNCHRONOUS_TTL_SECONDS = 15;
   private static final String STRICT = "synchronous_mode_strict";
   private static final String NODE_COUNT = "synchronous_node_count";
   private static final String LAG = "maximum_lag_on_syncnode";
@@ -74,6 +76,37 @@ public final class SynchronousKeys {
   public static SyncPolicy policy(Map<String, Object> configuration) {
     var warnings = new ArrayList<String>();
     return read(new DynamicValues("", configuration, warnings), warnings);
+  }
+
+  /**
+   * A failover in synchronous mode does not wait for the lease, so a long one costs nothing and
+   * carries the primary through a network outage. It is written into the configuration, where
+   * agents of every version read it, and clusters that exist keep their {@code ttl}.
+   */
+  public static Map<String, Object> withLease(Map<String, Object> dcs) {
+    var result = new LinkedHashMap<>(dcs);
+    if (policy(dcs).mode() != SyncMode.OFF) {
+      result.putIfAbsent("ttl", SYNCHRONOUS_TTL_SECONDS);
+    }
+    return result;
+  }
+
+  /** The keys whose values protect commits better than their defaults would. */
+  static List<String> enabledKeys(SyncPolicy policy) {
+    if (policy.mode() == SyncMode.OFF) {
+      return List.of();
+    }
+    var keys = new ArrayList<>(List.of(MODE));
+    if (policy.strict()) {
+      keys.add(STRICT);
+    }
+    if (policy.nodeCount() > 1) {
+      keys.add(NODE_COUNT);
+    }
+    if (!policy.placement().equals(Placement.of(CrossSite.ANY))) {
+      keys.add(CROSS_SITE);
+    }
+    return List.copyOf(keys);
   }
 
   /**

@@ -18,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,8 +31,6 @@ public final class BootstrapSection {
 
   /** A {@code ttl} this long is typical of files written for an external DCS. */
   private static final Duration LONG_TTL = Duration.ofSeconds(10);
-
-  private static final int SYNCHRONOUS_TTL_SECONDS = 15;
 
   private final BootstrapSettings settings;
   private final DynamicSettings dynamic;
@@ -55,7 +52,7 @@ public final class BootstrapSection {
                 dcs.at(it).orElse(null) instanceof YamlValue.Mapping(var slots, _)
                     ? slots.keySet()
                     : List.of());
-    var written = withPatroni ? PatroniNumbers.plain(given) : withLease(given);
+    var written = withPatroni ? PatroniNumbers.plain(given) : SynchronousKeys.withLease(given);
     var reading = DynamicSettingsReader.read(written);
     var path = section.pathOf("dcs") + ".";
     reading.warnings().forEach(warning -> findings.warn(path + warning));
@@ -64,7 +61,9 @@ public final class BootstrapSection {
         .filter(it -> !withPatroni || !it.getValue().equals(IgnoredKeys.NEEDLESS))
         .forEach(it -> findings.unused(path + it.getKey(), it.getValue()));
     dynamic = reading.settings();
+    var hasData = dataDir.filter(dir -> Files.exists(dir.resolve("PG_VERSION"))).isPresent();
     if (!withPatroni
+        && (hasData || written.containsKey(SynchronousKeys.MODE))
         && dynamic.synchronous().mode() == SyncMode.OFF
         && dynamic.ttl().compareTo(LONG_TTL) >= 0) {
       findings.warn(
@@ -91,30 +90,12 @@ public final class BootstrapSection {
             DynamicSettingsReader.withoutLocal(written),
             initdb(section, findings),
             section.lines("pg_hba"),
-            new BootstrapMethodKeys(
-                    section,
-                    dataDir.filter(dir -> Files.exists(dir.resolve("PG_VERSION"))).isPresent(),
-                    hasArchive(root),
-                    findings)
-                .read(),
+            new BootstrapMethodKeys(section, hasData, hasArchive(root), findings).read(),
             systemIdentifier(section));
     roles(section, findings);
     // ScriptKeys reads these.
     List.of("post_bootstrap", "post_init").forEach(section::mentions);
     section.finish(IgnoredKeys.BOOTSTRAP);
-  }
-
-  /**
-   * A failover in synchronous mode does not wait for the lease, so a long one costs nothing and
-   * carries the primary through a network outage. It is written into the configuration, where
-   * agents of every version read it, and clusters that exist keep their {@code ttl}.
-   */
-  private static Map<String, Object> withLease(Map<String, Object> dcs) {
-    var result = new LinkedHashMap<>(dcs);
-    if (DynamicSettingsReader.read(dcs).settings().synchronous().mode() != SyncMode.OFF) {
-      result.putIfAbsent("ttl", SYNCHRONOUS_TTL_SECONDS);
-    }
-    return result;
   }
 
   public BootstrapSettings settings() {

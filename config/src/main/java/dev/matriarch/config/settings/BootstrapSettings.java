@@ -17,4 +17,8 @@ public record BootstrapSettings(
     List<String> initdb,
     List<String> pgHba,
     BootstrapMethod method,
-    Optional<String> systemIdentifier) {}
+    Optional<String> systemIdentifier) {
+  public BootstrapSettings withDcs(Map<String, Object> other) {
+    return new BootstrapSettings(other, initdb, pgHba, method, systemIdentifier);
+  }
+}

@@ -6,7 +6,6 @@ import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.PatroniNumbers;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.settings.AgentSettings;
-import dev.matriarch.config.settings.BootstrapSettings;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.config.yaml.Quantity;
@@ -64,15 +63,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
     parameterWarnings(reading, settings).stream()
         .filter(it -> !others.contains(it))
         .forEach(it -> notes.add(note(it)));
-    return new Takeover.Begin(
-        settings.with(
-            new BootstrapSettings(
-                inForce,
-                bootstrap.initdb(),
-                bootstrap.pgHba(),
-                bootstrap.method(),
-                bootstrap.systemIdentifier())),
-        notes);
+    return new Takeover.Begin(settings.with(bootstrap.withDcs(inForce)), notes);
   }
 
   /** Finds a setting that could cause data loss or split brain if it were misinterpreted. */

@@ -33,7 +33,8 @@ public sealed interface Takeover {
   /**
    * The settings to start with.
    *
-   * @param settings with Patroni's copy in place of {@code bootstrap.dcs}, if there is one
+   * @param settings with Patroni's copy in place of {@code bootstrap.dcs}, if there is one, or with
+   *     the defaults of {@link BootstrapDefaults}
    * @param notes sentences for the operator: the source of the settings, their differences from
    *     {@code bootstrap.dcs} and from what PostgreSQL ran with, and any adjusted values
    */
@@ -86,7 +87,7 @@ public sealed interface Takeover {
       var day = Files.getLastModifiedTime(file).toString().substring(0, 10);
       return json == null ? damaged(file) : new PatroniCopy(file, day, json).over(settings);
     } catch (NoSuchFileException e) {
-      return new Begin(settings, List.of());
+      return BootstrapDefaults.withDefaults(settings);
     } catch (JsonProcessingException e) {
       return damaged(file);
     } catch (IOException e) {

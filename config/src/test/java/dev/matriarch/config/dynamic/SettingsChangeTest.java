@@ -64,6 +64,36 @@ class SettingsChangeTest {
             SettingsChange.Invalid.class, it -> assertThat(it.why()).contains("handed back"));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          synchronous_mode | "synchronous_mode": "quorum", | "synchronous_mode": "off",
+          synchronous_mode_strict | "synchronous_mode_strict": true, | "synchronous_mode_strict": false,
+          synchronous_node_count | "synchronous_node_count": 2, | "synchronous_node_count": 1,
+          synchronous_cross_site | "synchronous_cross_site": "remote_only", | "synchronous_cross_site": "any",
+          security.restapi_tls | "security": {"restapi_tls": true}, | "security": {"restapi_tls": false},
+          """)
+  void aReplacementTurnsASafetyKeyOffOnlyByItsValue(String key, String on, String off) {
+    var all =
+        """
+        {"synchronous_mode": "quorum", "synchronous_mode_strict": true, "synchronous_node_count": 2,
+         "synchronous_cross_site": "remote_only", "security": {"restapi_tls": true}, "ttl": 5}\
+        """;
+    var safe = ((SettingsChange.Proposed) change(true, all)).config();
+
+    assertThat(replace(safe, all.replace(on, "")))
+        .isInstanceOfSatisfying(
+            SettingsChange.Invalid.class, it -> assertThat(it.why()).startsWith(key + " is "));
+    var lowered = ((SettingsChange.Proposed) replace(safe, all.replace(on, off))).config();
+    assertThat(replace(lowered, all.replace(on, ""))).isInstanceOf(SettingsChange.Proposed.class);
+  }
+
+  private static SettingsChange replace(Map<String, Object> current, String json) {
+    return SettingsChange.of(current, new SettingsRequest(true, json, Optional.empty()));
+  }
+
   @Test
   void aReplacementIsAllThereIs() {
     assertThat(change(true, "{\"ttl\": 9}"))

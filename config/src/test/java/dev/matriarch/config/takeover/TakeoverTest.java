@@ -101,7 +101,16 @@ final class TakeoverTest {
   }
 
   @Test
-  void withoutACopyTheFileCounts() {
+  void newDataGetsQuorumModeWrittenOut() {
+    assertThat(((Takeover.Begin) Takeover.of(settings())).settings().bootstrap().dcs())
+        .containsEntry("synchronous_mode", "quorum")
+        .containsAllEntriesOf(settings().bootstrap().dcs());
+  }
+
+  @Test
+  void existingDataWithoutACopyKeepsTheMeaningOfTheFile() throws IOException {
+    Files.writeString(dataDir.resolve("PG_VERSION"), "17\n");
+
     assertThat(Takeover.of(settings())).isEqualTo(new Takeover.Begin(settings(), List.of()));
   }
 

@@ -206,7 +206,8 @@ public final class Node {
             access.report(),
             parts.view(),
             scheduled,
-            parts.ofProcess());
+            parts.ofProcess(),
+            parts.events().log()::record);
     publisher.conditions().onChange(parts.events()::changed);
     var _ =
         context.spawn(parts.events().behavior(parts.view()::get, publisher.problems()), "events");

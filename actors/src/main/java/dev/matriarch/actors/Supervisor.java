@@ -173,6 +173,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
                 inbox,
                 report -> self.tell(new Reported(report)),
                 publisher.problems(),
+                publisher.events(),
                 node,
                 HostClock.now()));
     // No decision may come before this, so the effects of the step are left to the first poll.

@@ -72,7 +72,8 @@ public final class TestAgent {
             new Latest<>(Optional.empty()),
             view,
             scheduled,
-            new Problems());
+            new Problems(),
+            _ -> {});
     var node =
         Supervisor.MACHINE.started(
             new LocalMember(

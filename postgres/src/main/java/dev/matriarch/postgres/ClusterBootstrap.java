@@ -19,9 +19,11 @@ import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.ParameterTrial;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.sql.NewSubscriptions;
 import dev.matriarch.postgres.sql.Roles;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.SyncMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,12 +73,25 @@ public record ClusterBootstrap(PostgresHost host) {
         }
         return started;
       }
+      if (!restored && dynamic.synchronous().mode() != SyncMode.OFF) {
+        expectSubscriptions();
+      }
       host.agent()
           .scripts()
           .postBootstrap()
           .ifPresent(it -> new FirstScript(it, host.settings(), tools.user().switchTo()).run());
       return createRoles();
     });
+  }
+
+  /** Those that a script creates before the agent's first check must count as new too. */
+  private void expectSubscriptions() {
+    try (var connection =
+        host.local().open(PgConnection.SHORT_JOB, host.settings().pgCtlTimeout())) {
+      NewSubscriptions.begin(connection);
+    } catch (SQLException _) {
+      // The first check repeats it, and reports a subscription that exists by then.
+    }
   }
 
   /**

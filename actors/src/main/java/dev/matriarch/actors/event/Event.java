@@ -48,7 +48,8 @@ public record Event(String id, Instant at, Map<String, String> fields) {
     CONDITION_BEGAN,
     CONDITION_ENDED,
     REQUEST,
-    REQUEST_REFUSED;
+    REQUEST_REFUSED,
+    SUBSCRIPTION_PROTECTED;
 
     private final String text = name().toLowerCase(Locale.ROOT);
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.server;
 
+import dev.matriarch.actors.event.Event;
 import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
 import dev.matriarch.actors.operation.Operations;
@@ -133,6 +134,7 @@ public final class LocalServer {
       NodeInbox inbox,
       Consumer<JobReport> reports,
       Problems problems,
+      Consumer<Event> events,
       NodeState node,
       Duration now) {
     this.host = host;
@@ -151,7 +153,7 @@ public final class LocalServer {
     operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf);
     rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
-    commitSettings = new CommitSettingsWatch(host, problems);
+    commitSettings = new CommitSettingsWatch(host, problems, events);
     wraparound = new WraparoundWatch(host, problems);
     collations = new CollationWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);

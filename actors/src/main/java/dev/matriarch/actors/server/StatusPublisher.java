@@ -1,5 +1,6 @@
 package dev.matriarch.actors.server;
 
+import dev.matriarch.actors.event.Event;
 import dev.matriarch.actors.journal.ConditionLog;
 import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.config.dynamic.EffectiveTags;
@@ -50,6 +51,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -77,6 +79,7 @@ public final class StatusPublisher {
   private final Problems problems = new Problems();
   private final PrimaryWatch primary = new PrimaryWatch(problems);
   private final Problems ofProcess;
+  private final Consumer<Event> events;
   private final Latest<Optional<Warmth>> warmth = new Latest<>(Optional.empty());
   private final ConditionLog conditions = new ConditionLog();
   private Map<Condition.Key, Long> since = Map.of();
@@ -94,7 +97,8 @@ public final class StatusPublisher {
       Latest<Optional<EtcdReport>> store,
       Latest<Optional<NodeView>> published,
       Latest<Optional<ScheduledRestart>> scheduled,
-      Problems ofProcess) {
+      Problems ofProcess,
+      Consumer<Event> events) {
     this.settings = settings;
     this.version = version;
     this.life = life;
@@ -104,6 +108,12 @@ public final class StatusPublisher {
     this.published = published;
     this.scheduled = scheduled;
     this.ofProcess = ofProcess;
+    this.events = events;
+  }
+
+  /** For the events of background work; any thread may call it. */
+  public Consumer<Event> events() {
+    return events;
   }
 
   public Problems problems() {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.doctor.Finding.Status;
 import dev.matriarch.config.dynamic.SynchronousKeys;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.ExplainReport;
 import java.util.ArrayList;
@@ -167,7 +168,7 @@ public final class ClusterChecks {
             .map(it ->
                 Check.CLUSTER
                     .found(
-                        status(it.path("weight").asText()),
+                        status(it.path("weight").asText(), it.path("code").asText()),
                         "%s (%s)".formatted(it.path("text").asText(), it.path("code").asText()),
                         it.path("advice").asText(SEE_EXPLAIN))
                     .about(it.path("member").asText()))
@@ -175,10 +176,12 @@ public final class ClusterChecks {
     return findings.isEmpty() ? List.of(Check.CLUSTER.ok("the cluster is healthy")) : findings;
   }
 
-  private static Status status(String weight) {
+  /** Unprotected commits are no outage, but they break the promise of synchronous mode. */
+  private static Status status(String weight, String code) {
     return switch (weight) {
       case "alarm" -> Status.ERROR;
-      case "warning" -> Status.WARNING;
+      case "warning" ->
+          code.equals(ConditionCode.COMMITS_UNPROTECTED.text()) ? Status.ERROR : Status.WARNING;
       default -> Status.NOTE;
     };
   }

@@ -5,6 +5,7 @@ import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SynchronousCommit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -178,7 +179,7 @@ public final class EffectiveParameters {
    */
   private void warnOfEarlyCommits() {
     var written = values.getOrDefault(SYNCHRONOUS_COMMIT, "on").strip().toLowerCase(Locale.ROOT);
-    if (!written.equals("remote_apply") && !Quantity.truth(written).orElse(false)) {
+    if (SynchronousCommit.isLowered(written)) {
       warnings.add(
           ("postgresql.parameters.%s is '%s': despite synchronous_mode, commits are acknowledged"
                + " before a standby has flushed them to disk. Remove the parameter, or set it to on"

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.explain;
 
 import dev.matriarch.protocol.candidate.Candidate;
 import dev.matriarch.protocol.candidate.Ranking;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -9,6 +10,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.sync.SynchronousCommit;
 import dev.matriarch.protocol.timeline.WalLoss;
 import java.time.Duration;
 import java.util.Comparator;
@@ -21,8 +23,8 @@ import java.util.stream.Collectors;
  * uses the positions that the voters report at that time.
  *
  * @param successor the probable new leader; empty if there would be none
- * @param atRiskBytes the WAL that would be lost; {@link Long#MAX_VALUE} if unknown, 0 if no
- *     acknowledged commit would be lost
+ * @param atRiskBytes the WAL that would be lost; {@link Long#MAX_VALUE} if unknown, 0 in
+ *     synchronous mode
  * @param text one sentence without a final period
  */
 public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskBytes, String text) {
@@ -83,9 +85,9 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
 
   private static LeaderLoss withSuccessor(
       ExplanationFacts cluster, NodeId leader, MemberStatus successor) {
-    var isSafe = cluster.set().isPresent(); // a set of one member has no successor
-    var bytes = isSafe ? 0 : lostBytes(cluster, leader, successor);
-    var lost = isSafe ? "no acknowledged commit would be lost" : lost(bytes);
+    var isSynchronous = cluster.set().isPresent(); // a set of one member has no successor
+    var bytes = isSynchronous ? 0 : lostBytes(cluster, leader, successor);
+    var lost = isSynchronous ? lostDespiteStandbys(cluster, leader) : lost(bytes);
     var promoted =
         successor.toReplay() > Ranking.BACKLOG_BYTES
             ? "promoted after replaying %s of WAL".formatted(amount(successor.toReplay()))
@@ -127,6 +129,17 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
             "; commits could then wait for %s, which has %s of WAL to replay"
                 .formatted(it.node(), amount(it.toReplay())))
         .orElse("");
+  }
+
+  /** The leader reports what its server has; the dynamic configuration is known before that. */
+  private static String lostDespiteStandbys(ExplanationFacts cluster, NodeId leader) {
+    var configured = cluster.view().settings().parameters().get(SynchronousCommit.PARAMETER);
+    var isLowered =
+        (configured != null && SynchronousCommit.isLowered(configured))
+            || cluster.conditions(leader).anyMatch(it -> it.has(ConditionCode.COMMITS_UNPROTECTED));
+    return isLowered
+        ? "recent commits with a lowered synchronous_commit could be lost"
+        : "no acknowledged commit would be lost";
   }
 
   private static String lost(long bytes) {

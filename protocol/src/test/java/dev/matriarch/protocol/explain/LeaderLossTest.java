@@ -8,6 +8,7 @@ import static dev.matriarch.protocol.explain.Members.healthy;
 import static dev.matriarch.protocol.explain.Members.set;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.status.etcd.EtcdReport;
@@ -73,6 +74,16 @@ class LeaderLossTest {
     assertThat(text(members.set(Optional.of(set(2, A, B, C)))))
         .contains("c would be promoted, and")
         .endsWith("; commits could then wait for b, which has 105 MB of WAL to replay");
+  }
+
+  @Test
+  void nothingIsPromisedForCommitsThatWaitForNoStandby() {
+    var leader = new One(A).primary();
+    leader.conditions =
+        Optional.of(List.of(ConditionCode.COMMITS_UNPROTECTED.of("has synchronous_commit = off")));
+
+    assertThat(text(healthy().set(Optional.of(set(2, A, B))).hears(leader)))
+        .endsWith("and recent commits with a lowered synchronous_commit could be lost");
   }
 
   @Test

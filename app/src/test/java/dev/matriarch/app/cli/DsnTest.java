@@ -109,6 +109,7 @@ final class DsnTest {
           libpq --route pooled | host=127.0.0.1 port=5002 dbname=shop user=app
           url --route direct --host [fd00::9] | postgresql://app@[fd00::9]:5000/shop
           jdbc --route read --host lb | jdbc:postgresql://lb:5003/shop?user=app&options=-c%20default_transaction_read_only%3Don
+          jdbc --route direct | jdbc:postgresql://127.0.0.1:5000/shop?user=app&sslResponseTimeout=30000
           jdbc --route pooled | jdbc:postgresql://127.0.0.1:5002/shop?user=app&prepareThreshold=0
           jdbc --route virtual-ip | jdbc:postgresql://10.0.0.100:5432/shop?user=app&connectTimeout=2&socketTimeout=30
           psycopg --route pooled | {"host": "127.0.0.1", "port": "5002", "dbname": "shop", "user": "app", "prepare_threshold": null}
@@ -160,7 +161,8 @@ final class DsnTest {
     var options = "--dbname shop --for " + driver;
 
     assertThat(dsn(CLUSTER, ROUTES, options + " --route pooled").err()).contains(setting);
-    assertThat(dsn(CLUSTER, ROUTES, options + " --route host-list --pgbouncer 6432").err()).contains(setting);
+    assertThat(dsn(CLUSTER, ROUTES, options + " --route host-list --pgbouncer 6432").err())
+        .contains(setting);
     assertThat(dsn(CLUSTER, ROUTES, options + " --route direct").err()).doesNotContain(setting);
   }
 
@@ -178,7 +180,8 @@ final class DsnTest {
           """)
   void thePooledRouteHasOnlyTheNamedDatabases(String databases, String options, String text)
       throws IOException {
-    var configuration = ROUTES.replace("\"socket\"", "\"databases\": %s, \"socket\"".formatted(databases));
+    var configuration =
+        ROUTES.replace("\"socket\"", "\"databases\": %s, \"socket\"".formatted(databases));
     var invoked = dsn(CLUSTER, configuration, "--for url --route pooled " + options);
 
     assertThat(invoked.out() + invoked.err()).contains(text);
@@ -243,7 +246,8 @@ final class DsnTest {
       assertThat(jdbc.err())
           .contains("db3 is unreachable", "standby cluster", "socketTimeout")
           .doesNotContain("db2", "witness1");
-      assertThat(run(agent, "dsn", "--for", "libpq", "--route=host-list").out()).startsWith("host=fd00::1,fd00::2 ");
+      assertThat(run(agent, "dsn", "--for", "libpq", "--route=host-list").out())
+          .startsWith("host=fd00::1,fd00::2 ");
     }
   }
 }

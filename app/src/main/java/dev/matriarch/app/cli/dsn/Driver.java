@@ -55,6 +55,7 @@ enum Driver {
         choice(to.choice())
             .with(login.tls())
             .with(timeouts(to).onlyIf(to.needsTimeouts()))
+            .with(waitForPrimary(to))
             .with(statements(to))
             .with(readOnly(to));
     return switch (this) {
@@ -87,6 +88,12 @@ enum Driver {
               ? Settings.of("targetServerType", "secondary").with("loadBalanceHosts", true)
               : Settings.of("target_session_attrs", "standby");
     };
+  }
+
+  /** pgjdbc would give up on TLS after 5 s, while HAProxy holds its connection for up to 30 s. */
+  private Settings waitForPrimary(Destination to) {
+    return Settings.of("sslResponseTimeout", 30_000)
+        .onlyIf(this == JDBC && to.kind() == Destination.Kind.HAPROXY && !to.isPooled());
   }
 
   /** A startup parameter, so that a pool's RESET ALL keeps it. */

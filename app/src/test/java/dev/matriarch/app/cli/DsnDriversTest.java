@@ -69,7 +69,8 @@ final class DsnDriversTest {
   @BeforeAll
   static void start() throws IOException, SQLException {
     assumeThat(RootAccess.isRoot()).isTrue();
-    programs = Path.of(SecuredServer.script("drivers.sh", "all")).resolveSibling("");
+    SecuredServer.script("drivers.sh", "all");
+    programs = Path.of(SecuredServer.script("drivers.sh", "psycopg2")).resolveSibling("");
     server = new SecuredServer(folder);
     server.create("shop", "app");
     server.create(ODD_DATABASE, ODD_USER);

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Permanent slots on a real primary and its standby; the test plays the election. */
+/** Replication slots on a real primary and its standby; the test plays the election. */
 @Tag("postgres")
 class SlotsTest {
   private static final NodeId A = new NodeId("a");
@@ -29,15 +29,19 @@ class SlotsTest {
   private static final String CHANGES =
       "SELECT string_agg(data, ' ') FROM pg_logical_slot_get_changes('cdc', NULL, NULL)";
 
+  private static final String LOGICAL_SLOTS =
+      "SELECT string_agg(slot_name, ' ') FROM pg_replication_slots WHERE slot_type = 'logical'";
+
+  private static final Map<String, Object> DECODING =
+      Map.of("parameters", Map.of("wal_level", "logical"));
+
   private static final Map<String, Object> CONFIG =
       Map.of(
-          "postgresql", Map.of("parameters", Map.of("wal_level", "logical")),
+          "postgresql",
+          DECODING,
           "slots",
-              Map.of(
-                  "archive",
-                  Map.of(),
-                  "cdc",
-                  Map.of("database", DATABASE, "plugin", "test_decoding")));
+          Map.of(
+              "archive", Map.of(), "cdc", Map.of("database", DATABASE, "plugin", "test_decoding")));
 
   @Test
   void aConsumerContinuesOnThePromotedStandby() throws Exception {
@@ -50,6 +54,55 @@ class SlotsTest {
         kit.shutdownTestKit();
       }
     }
+  }
+
+  @Test
+  void aSlotThatWasReadOnceSurvivesWithoutBeingListed() throws Exception {
+    var kit = TestSystem.create();
+    try (var hostA = new TestHost("a");
+        var hostB = new TestHost("b")) {
+      try {
+        failOverUnlisted(kit, hostA, hostB);
+      } finally {
+        kit.shutdownTestKit();
+      }
+    }
+  }
+
+  private static void failOverUnlisted(ActorTestKit kit, TestHost hostA, TestHost hostB)
+      throws Exception {
+    var config = Map.<String, Object>of("postgresql", DECODING);
+    var hub = new TestAgent.Hub(kit);
+    var a = new TestAgent(kit, hostA, hub);
+    a.leads(a.record(1, A, 1, Optional.empty()).withConfig(config, 5_000));
+    var identifier = Optional.of(a.systemIdentifier());
+    hostA.execute("CREATE DATABASE \"%s\"".formatted(DATABASE));
+    var record = a.record(1, A, 1, identifier).withConfig(config, 5_000);
+    a.leads(record);
+    var b = new TestAgent(kit, hostB, hub);
+    b.hears(new LeaseView.Theirs(A, record));
+    b.streams();
+
+    var names = "ARRAY['cdc', 'dropped', 'pg_16394_sync_16388_7312']";
+    inDatabase(
+        hostA,
+        "SELECT pg_create_logical_replication_slot(unnest(%s), 'test_decoding')".formatted(names));
+    inDatabase(hostA, "CREATE TABLE t AS SELECT 'consumed' AS x");
+    inDatabase(
+        hostA,
+        "SELECT count(*) FROM unnest(%s) n, pg_logical_slot_get_changes(n, NULL, NULL)"
+            .formatted(names));
+    inDatabase(hostA, "INSERT INTO t VALUES ('unread')");
+    TestHost.eventually("the slots are ready", () -> isReady(a, "cdc") && isReady(a, "dropped"));
+    hostA.execute("SELECT pg_drop_replication_slot('dropped')");
+    TestHost.eventually("b has only one copy", () -> hostB.answers(LOGICAL_SLOTS, "cdc"));
+
+    a.hears(new LeaseView.Vacant(Optional.of(record)));
+    hostA.kill();
+    b.leads(b.record(2, B, 2, identifier).withConfig(config, 5_000));
+    b.decides("I am (b), the leader with the lock");
+    inDatabase(hostB, "INSERT INTO t VALUES ('new')");
+    assertThat(inDatabase(hostB, CHANGES)).containsSubsequence("'unread'", "'new'");
   }
 
   private static void failOver(ActorTestKit kit, TestHost hostA, TestHost hostB) throws Exception {

@@ -233,16 +233,20 @@ class WireMessageTest {
   }
 
   @Test
-  void aLogicalSlotOfAnOlderAgentArrivesWithoutTwoPhase() throws IOException {
+  void aLogicalSlotOfAnOlderAgentArrivesWithoutTwoPhaseAndUse() throws IOException {
     var cbor = new CBORMapper();
-    var slots = new SlotReport(List.of(SlotScene.logical(9, 700, false, false)), Set.of());
+    var slots =
+        new SlotReport(
+            List.of(SlotScene.logical(9, 700, false, false)), Set.of(), Optional.of(Set.of("cdc")));
     var told = told(new StatusBuilder(A).slots(Optional.of(slots)).build());
     assertThat(roundTrip(told)).isEqualTo(told);
     var tree = cbor.readTree(bytes(told));
     ((ObjectNode) tree.at("/status/slots/slots/0/decoding")).remove("twoPhase");
+    ((ObjectNode) tree.at("/status/slots")).remove("used");
     var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
     assertThat(arrived.status().slots().orElseThrow().slots())
         .containsExactly(SlotScene.logical(9, 700, false, false, Optional.empty()));
+    assertThat(arrived.status().slots().orElseThrow().used()).isEmpty();
   }
 
   private static Members.Told told(MemberStatus status) {

@@ -36,7 +36,11 @@ class SwitchoverHazardsTest {
       TestCluster.onLoopback(
           "switchover-hazards",
           3,
-          TestCluster.quorumMode().with("postgresql.parameters.wal_level", "logical"));
+          TestCluster.quorumMode()
+              .with("postgresql.parameters.wal_level", "logical")
+              // The shutdown waits only for the consumer of a slot that the successor does not
+              // have.
+              .with("ignore_slots", "[{name: sub}]"));
 
   @BeforeEach
   void startWhatIsDown() {

@@ -7,6 +7,7 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.sql.Checkpoint;
 import dev.matriarch.postgres.sql.OldestTransactions;
+import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.sql.Connection;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The checkpoint before a planned stop of the primary, which runs while clients still write. The
- * old transactions are listed after it, on the same connection.
+ * old transactions and the slots are listed after it, on the same connection.
  */
 public final class CheckpointBeforeStop {
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointBeforeStop.class);
@@ -45,6 +46,7 @@ public final class CheckpointBeforeStop {
     try (var connection = host.local().open(PgConnection.SHORT_JOB, limit)) {
       var outcome = checkpoint(connection, end);
       listTransactions(connection, inbox);
+      listSlots(connection, inbox);
       return outcome;
     } catch (SQLException e) {
       return failed(String.valueOf(e.getMessage()));
@@ -73,6 +75,15 @@ public final class CheckpointBeforeStop {
       }
     }
     return done;
+  }
+
+  private static void listSlots(Connection connection, NodeInbox inbox) {
+    try {
+      var slots = StatusQuery.slots(connection);
+      inbox.send(now -> new NodeInput.SlotsListed(now, slots));
+    } catch (SQLException e) {
+      LOG.warn("before the shutdown: could not list the replication slots: {}", e.getMessage());
+    }
   }
 
   private static void listTransactions(Connection connection, NodeInbox inbox) {

@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +49,9 @@ final class LogicalSlotKeeper {
 
   /** Each failure is also a line in PostgreSQL's log. */
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(10);
+
+  /** A copy that waits for a restart must not come to need WAL that the standby has removed. */
+  private static final Duration RESTAGE_AFTER = Duration.ofMinutes(1);
 
   private static final String SUBJECT = "logical slots";
 
@@ -63,6 +67,12 @@ final class LogicalSlotKeeper {
   private final Problems problems;
   private final Latest<Duration> stepTimeout = new Latest<>(LogicalSlots.TIMEOUT);
   private Set<String> copies;
+
+  /** The slots that the next stop loads, or that the last one has loaded. */
+  private Set<String> scheduled = Set.of();
+
+  private Optional<Duration> stagedAt = Optional.empty();
+  private List<String> obstacles = List.of();
   private Set<String> seen = Set.of();
   private List<String> failures = List.of();
   private boolean working;
@@ -93,14 +103,16 @@ final class LogicalSlotKeeper {
 
   /** The file copies, which the next agent has to know as well. */
   Set<String> copies() {
-    return copies;
+    var names = new TreeSet<>(copies);
+    names.addAll(scheduled);
+    return names;
   }
 
   void look(NodeState node, Duration now) {
     if (!leader.equals(node.leader())) {
       leader = node.leader();
       restartNeededSince = Optional.empty();
-      host.resources().slotFiles().cancel();
+      unstage();
     }
     var change = prepared;
     prepared = Optional.empty();
@@ -112,23 +124,36 @@ final class LogicalSlotKeeper {
     }
     var view = StandbyProvisions.slotView(node);
     seen = CreatedSlots.seen(view, seen);
-    var plan = LogicalPlan.of(view, copies);
+    var plan = LogicalPlan.of(view, copies());
     copies = plan.copies();
+    scheduled = scheduled.stream().filter(it -> !copies.contains(it)).collect(Collectors.toSet());
+    var objection =
+        CopyRestarts.objection(node.self(), node.members().all().values(), node.syncSet())
+            .filter(_ -> plan.needsRestart() && !plan.isRestartRequested(node.dynamic().slots()));
+    obstacles = obstacles(plan, node.self(), objection);
     if (!plan.needsRestart()) {
       restartNeededSince = Optional.empty();
+      if (stagedAt.isPresent() && view.streams()) {
+        unstage();
+      }
     } else if (change.isPresent() && restartNeededSince.isPresent()) {
-      restart(node, change.get(), now);
+      stage(change.get(), now);
+      if (objection.isEmpty() && isRestartDue(node, now)) {
+        restart(change.get(), now);
+      }
       return;
     } else if (restartNeededSince.isEmpty()) {
       restartNeededSince = Optional.of(now);
     }
     nextAt = now.plus(EVERY);
-    var restarts = isRestartDue(node, now);
-    if (plan.steps().isEmpty() && !restarts) {
+    var prepares =
+        (objection.isEmpty() && isRestartDue(node, now))
+            || (plan.needsRestart() && !isStaged(plan, now));
+    if (plan.steps().isEmpty() && !prepares) {
       report(List.of());
     } else if (view.place() != SlotView.Place.PRIMARY
         || (leads(node) && unmarked(node).isEmpty())) {
-      begin(plan, node, view.leader().flatMap(MemberStatus::postgres).filter(_ -> restarts));
+      begin(plan, node, view.leader().flatMap(MemberStatus::postgres).filter(_ -> prepares));
     }
   }
 
@@ -173,18 +198,48 @@ final class LogicalSlotKeeper {
             .isPresent();
   }
 
-  private void restart(NodeState node, SlotFiles.Change change, Duration now) {
-    if (isRestartDue(node, now)) {
-      var names = new TreeSet<>(change.remove());
-      change.add().forEach(it -> names.add(it.name()));
-      LOG.info(
-          "restarting the standby to update its copies of the logical replication slots {}",
-          String.join(", ", names));
-      restartedAt = Optional.of(now);
-      host.resources().slotFiles().schedule(change);
-      inbox.send(
-          at -> new NodeInput.RestartNeeded(at, "its copies of logical slots have to change"));
+  /** Any restart then makes the change, also an operator's. */
+  private void stage(SlotFiles.Change change, Duration now) {
+    stagedAt = Optional.of(now);
+    scheduled = change.add().stream().map(SlotFiles.Copy::name).collect(Collectors.toSet());
+    host.resources().slotFiles().schedule(change);
+  }
+
+  private boolean isStaged(LogicalPlan plan, Duration now) {
+    return scheduled.equals(plan.fetch())
+        && stagedAt.filter(it -> now.minus(it).compareTo(RESTAGE_AFTER) < 0).isPresent();
+  }
+
+  private void unstage() {
+    stagedAt = Optional.empty();
+    host.resources().slotFiles().cancel();
+  }
+
+  private void restart(SlotFiles.Change change, Duration now) {
+    var names = new TreeSet<>(change.remove());
+    names.addAll(scheduled);
+    LOG.info(
+        "restarting the standby to update its copies of the logical replication slots {}",
+        String.join(", ", names));
+    restartedAt = Optional.of(now);
+    inbox.send(at -> new NodeInput.RestartNeeded(at, "its copies of logical slots have to change"));
+  }
+
+  /** What only an operator can resolve. */
+  private List<String> obstacles(LogicalPlan plan, NodeId self, Optional<String> objection) {
+    var found = new ArrayList<String>();
+    for (var name : plan.occupied()) {
+      found.add(
+          "could not copy the logical replication slot %s: this standby has a slot of that name. Drop that slot here if no consumer reads it."
+              .formatted(name));
     }
+    objection
+        .filter(_ -> stagedAt.isPresent())
+        .ifPresent(it ->
+            found.add(
+                "needs a restart to copy the logical replication slots %s, and does not restart by itself because %s. Run: matriarch restart %s"
+                    .formatted(String.join(", ", plan.fetch()), it, self)));
+    return found;
   }
 
   /** With a {@code source} it also prepares the restart. */
@@ -222,7 +277,9 @@ final class LogicalSlotKeeper {
       case LogicalPlan.Step.Create _ ->
           LOG.info("created the logical replication slot {}", step.name());
       case LogicalPlan.Step.Drop _ ->
-          LOG.info("dropped the obsolete logical replication slot {} on this standby", step.name());
+          LOG.info(
+              "dropped the logical replication slot {} on this standby, which no longer keeps it",
+              step.name());
       case LogicalPlan.Step.Advance _, LogicalPlan.Step.LogSnapshot _ -> {}
     }
   }
@@ -259,10 +316,11 @@ final class LogicalSlotKeeper {
   }
 
   private void report(List<String> failed) {
-    var current =
-        failed.isEmpty() && restartNeededSince.isPresent()
-            ? host.resources().slotFiles().skipped()
-            : failed;
+    var current = new ArrayList<>(failed);
+    if (failed.isEmpty() && restartNeededSince.isPresent()) {
+      current.addAll(host.resources().slotFiles().skipped());
+    }
+    current.addAll(obstacles);
     current.stream().filter(it -> !failures.contains(it)).forEach(LOG::warn);
     failures = current;
     problems.report(ConditionCode.SLOT_FAILING, SUBJECT, current.stream().findFirst());

@@ -15,12 +15,17 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real subscriber reads numbered rows while the leader changes. */
 @Tag("slots")
 class LogicalSlotsTest {
   private static final String SLOT = Subscriber.SLOT;
+  private static final String EXISTS = "SELECT 1 FROM pg_replication_slots WHERE slot_name = 'cdc'";
+  private static final String INSERTS =
+      "SELECT count(*) FROM pg_logical_slot_get_changes('cdc', NULL, NULL)"
+          + " WHERE data LIKE 'table public.t: INSERT%'";
   private static final String DEFINITION =
       """
       {"slots": {"cdc": {"type": "logical", "database": "postgres", "plugin": "pgoutput"}}}\
@@ -141,15 +146,17 @@ class LogicalSlotsTest {
         () -> "the subscriber has a row that no standby has");
   }
 
-  @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {13, 16, 18})
-  void aSlotWithoutTheFailoverOptionIsCopiedAndSurvivesDdlAndVacuum(int version) {
+  @ParameterizedTest(name = "PostgreSQL {0}, listed: {1}")
+  @CsvSource({"13, false", "16, true", "18, false"})
+  void aSlotWithoutTheFailoverOptionIsCopiedAndSurvivesDdlAndVacuum(int version, boolean listed) {
     var programs = PostgresPrograms.of(version);
     try (var cluster = SlotCluster.of("copied-slot-" + version, programs)) {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {
         var subscriber = SlotCluster.subscriber(cluster, programs, "create_slot = true");
-        SlotCluster.configure(cluster, DEFINITION);
+        if (listed) {
+          SlotCluster.configure(cluster, DEFINITION);
+        }
         var first = SlotCluster.awaitReady(cluster, SLOT);
         changeCatalog(first, subscriber);
         SlotCluster.switchOver(first, cluster.others(first).getFirst());
@@ -160,7 +167,48 @@ class LogicalSlotsTest {
 
         var third = SlotCluster.failOver(cluster, second);
         subscriber.assertEquals(third);
+
+        subscriber.unsubscribe();
+        cluster.await(
+            "the removal of the copy",
+            TestCluster.TIMEOUT,
+            () -> cluster.others(second).stream().allMatch(it -> it.query(EXISTS).isEmpty()));
       }
+    }
+  }
+
+  @Test
+  void aSwitchoverIsRefusedUntilTheOnlyStandbyIsRestartedForAnUnlistedSlot() {
+    try (var cluster =
+        TestCluster.inQuorumMode(
+            "unlisted-slot", 2, "postgresql.parameters.wal_level", "logical")) {
+      cluster.startAll();
+      var leader = cluster.awaitHealthy();
+      cluster.awaitQuorum(leader, 1);
+      var standby = cluster.others(leader).getFirst();
+      var started = standby.query("SELECT pg_postmaster_start_time()");
+      leader.execute("CREATE TABLE t (id int)");
+      leader.execute("SELECT pg_create_logical_replication_slot('cdc', 'test_decoding')");
+      leader.execute("INSERT INTO t VALUES (0)");
+      assertThat(leader.query(INSERTS)).containsExactly("1");
+      leader.execute("INSERT INTO t SELECT generate_series(1, 100)");
+
+      assertThat(SlotCluster.ask("/switchover", leader, standby).body())
+          .contains("has no usable copy of the logical slot cdc");
+      cluster.await(
+          "the way out",
+          TestCluster.TIMEOUT,
+          () -> leader.rest().get("/cluster").body().contains("matriarch restart " + standby));
+      assertThat(standby.query("SELECT pg_postmaster_start_time()")).isEqualTo(started);
+
+      leader.operate("restart", "--force", standby.name());
+      cluster.await(
+          "the copy",
+          TestCluster.TIMEOUT,
+          () -> SlotCluster.slot(leader, SLOT).path("state").asText().equals("ready"));
+      cluster.awaitQuorum(leader, 1);
+      SlotCluster.switchOver(leader, standby);
+      assertThat(standby.query(INSERTS)).containsExactly("100");
     }
   }
 
@@ -254,8 +302,7 @@ class LogicalSlotsTest {
       cluster.await(
           "the former primary to drop its copy",
           TestCluster.TIMEOUT,
-          () ->
-              holder.query("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'cdc'").isEmpty());
+          () -> holder.query(EXISTS).isEmpty());
     }
   }
 

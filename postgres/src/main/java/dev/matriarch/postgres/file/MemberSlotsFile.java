@@ -1,8 +1,7 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.config.file.RootAccess;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,7 +34,7 @@ public record MemberSlotsFile(Path controlDir) {
   private static Reading read(Path file) {
     List<String> lines;
     try {
-      lines = Files.readAllLines(file, StandardCharsets.UTF_8);
+      lines = RootAccess.readString(file).lines().toList();
     } catch (NoSuchFileException e) {
       return new Reading.Noted(Set.of());
     } catch (IOException e) {
@@ -48,6 +47,11 @@ public record MemberSlotsFile(Path controlDir) {
     return names.stream().allMatch(it -> SLOT.matcher(it).matches())
         ? new Reading.Noted(Set.copyOf(names))
         : new Reading.Unreadable(file + " is damaged");
+  }
+
+  /** Empty if the file is unreadable. */
+  public Set<String> names() {
+    return names(file());
   }
 
   /** Replaces the list, which is durable when the call returns. */

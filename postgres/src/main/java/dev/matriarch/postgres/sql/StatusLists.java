@@ -13,6 +13,17 @@ import java.util.Optional;
 
 /** The lists within the one row of {@link StatusQuery}. */
 final class StatusLists {
+  /** A slot is read as a whole row, because its columns depend on the version. */
+  static final String SLOTS =
+      """
+      SELECT json_agg(to_jsonb(s) || jsonb_build_object(
+        'sender', (SELECT pid FROM pg_stat_replication
+                    WHERE pid = s.active_pid AND state IN ('catchup', 'streaming')),
+        'awaited', s.slot_name = ANY (string_to_array(translate(
+          current_setting('synchronized_standby_slots', true), ' "', ''), ',')))
+        ORDER BY s.slot_name) FROM pg_replication_slots s\
+      """;
+
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private StatusLists() {}

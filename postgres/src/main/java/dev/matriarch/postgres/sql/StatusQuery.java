@@ -15,6 +15,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus.UpstreamSetting;
 import dev.matriarch.protocol.postgres.InstanceStatus.WalReceiver;
 import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.PendingParameter;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -40,8 +41,6 @@ public final class StatusQuery implements AutoCloseable {
    * The recovery state is read only once, because a promotion may happen during the query. CASE
    * guards the functions that fail in one of the two states. A primary's timeline comes from the
    * name of its current WAL segment; the control file shows it only after the next checkpoint.
-   *
-   * <p>A slot is read as a whole row, because its columns depend on the version.
    *
    * <p>The agents' own replication connections stream nothing, and are left out.
    *
@@ -82,17 +81,12 @@ public final class StatusQuery implements AutoCloseable {
                 'state', state, 'syncState', sync_state, 'syncPriority', sync_priority,
                 'sent', sent_lsn, 'written', write_lsn, 'flushed', flush_lsn,
                 'replayed', replay_lsn)) FROM pg_stat_replication WHERE application_name <> '%s'),
-             (SELECT json_agg(to_jsonb(s) || jsonb_build_object(
-                'sender', (SELECT pid FROM pg_stat_replication
-                            WHERE pid = s.active_pid AND state IN ('catchup', 'streaming')),
-                'awaited', s.slot_name = ANY (string_to_array(translate(
-                  current_setting('synchronized_standby_slots', true), ' "', ''), ',')))
-                ORDER BY s.slot_name) FROM pg_replication_slots s),
+             (%s),
              CASE WHEN r.standby AND current_setting('recovery_min_apply_delay') <> '0' THEN EXISTS (
                SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryApplyDelay') END AS delayed
         FROM r LEFT JOIN pg_stat_wal_receiver w ON true\
       """
-          .formatted(PgConnection.SHORT_JOB);
+          .formatted(PgConnection.SHORT_JOB, StatusLists.SLOTS);
 
   /**
    * The command line overrides the files, so PostgreSQL does not flag those parameters as {@code
@@ -231,6 +225,11 @@ public final class StatusQuery implements AutoCloseable {
     return parent.isPresent()
         ? status.as(standby.on(parent.get())).received(replayed)
         : status.as(standby.on(requested.get().timeline()));
+  }
+
+  /** Only the replication slots, on a connection of the caller. */
+  public static List<ReplicationSlot> slots(Connection connection) throws SQLException {
+    return StatusLists.slots(Sql.row(connection, StatusLists.SLOTS, row -> text(row, 1)));
   }
 
   private static TimelineHistory history(Connection connection, int timeline) throws SQLException {

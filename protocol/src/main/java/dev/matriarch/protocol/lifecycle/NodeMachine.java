@@ -147,6 +147,7 @@ public record NodeMachine(
       case NodeInput.CheckpointEnded(_, var how) -> PlannedStopRules.checkpointEnded(turn, how);
       case NodeInput.CauseLogged(_, var cause) -> StallRules.logged(turn, cause);
       case NodeInput.TransactionsListed(_, var oldest) -> PlannedStopRules.listed(turn, oldest);
+      case NodeInput.SlotsListed(_, var slots) -> SlotRules.listed(turn, slots);
       case NodeInput.PoolersReported(_, var poolers) -> turn.clients = turn.clients.with(poolers);
       case NodeInput.AddressGone(_, var since) -> VirtualIpRules.gone(turn, since);
       case NodeInput.StopAsked _ -> AgentStopRules.asked(turn);

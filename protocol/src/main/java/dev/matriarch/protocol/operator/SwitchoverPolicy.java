@@ -3,6 +3,7 @@ package dev.matriarch.protocol.operator;
 import dev.matriarch.protocol.candidate.Bar;
 import dev.matriarch.protocol.candidate.Candidate;
 import dev.matriarch.protocol.candidate.Ranking;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
@@ -13,6 +14,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -191,9 +193,17 @@ public final class SwitchoverPolicy {
         .filter(it -> !isPatroni && !member.readySlots().contains(it))
         .findFirst()
         .map(it ->
-            ("%1$s has no usable copy of the logical slot %2$s; see `matriarch slots`, or give up"
+            ("%1$s has no usable copy of the logical slot %2$s; %3$s, or give up"
                     + " the slot with `matriarch failover --candidate %1$s`")
-                .formatted(member.node(), it));
+                .formatted(member.node(), it, wayToCopy(member)));
+  }
+
+  /** Only the member knows what keeps it from taking a copy. */
+  private static String wayToCopy(MemberStatus member) {
+    return member.conditions().orElse(List.of()).stream()
+            .anyMatch(it -> it.has(ConditionCode.SLOT_FAILING))
+        ? "resolve its warning in `matriarch list`"
+        : "wait until `matriarch slots` shows the slot as ready";
   }
 
   /** Why a member would not become the leader, even if an operator names it. */

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A snapshot of the status of a PostgreSQL server that accepts connections.
@@ -28,6 +29,16 @@ public record InstanceStatus(
   public InstanceStatus as(Role other) {
     return new InstanceStatus(
         systemIdentifier, serverVersion, startedAt, other, pendingRestart, walSenders, slots);
+  }
+
+  /** A copy with the logical slots of a later listing. */
+  public InstanceStatus withLogicalSlotsOf(List<ReplicationSlot> later) {
+    var all =
+        Stream.concat(
+            slots.stream().filter(ReplicationSlot::isPhysical),
+            later.stream().filter(it -> !it.isPhysical()));
+    return new InstanceStatus(
+        systemIdentifier, serverVersion, startedAt, role, pendingRestart, walSenders, all.toList());
   }
 
   /** A copy in which the standby has received WAL up to {@code end}. */

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.slot;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
 import java.util.Collection;
@@ -41,5 +42,28 @@ public final class CopyRestarts {
     return waited.compareTo(TURN.multipliedBy(earlier)) >= 0
         && sinceLast.stream().allMatch(it -> it.compareTo(AT_MOST_EVERY) >= 0)
         && standbys.stream().noneMatch(it -> IN_TRANSITION.contains(it.state()));
+  }
+
+  /**
+   * Why a standby does not restart for a slot that no operator has listed. It loads the copy at its
+   * next restart instead.
+   *
+   * @param members those that are reachable
+   */
+  public static Optional<String> objection(
+      NodeId self, Collection<MemberStatus> members, Optional<SyncSet> sync) {
+    if (sync.filter(it -> it.names(self) && confirming(self, members, it) < it.copies() - 1)
+        .isPresent()) {
+      return Optional.of("commits would wait for it");
+    }
+    return Optional.of("that would apply pending parameter changes")
+        .filter(
+            _ -> members.stream().anyMatch(it -> it.node().equals(self) && it.pendingRestart()));
+  }
+
+  private static long confirming(NodeId self, Collection<MemberStatus> members, SyncSet sync) {
+    return members.stream()
+        .filter(it -> !it.node().equals(self) && it.streams() && it.isIn(sync))
+        .count();
   }
 }

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.SlotSettings.Copying;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.server.SlotReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +64,7 @@ public record SlotCopies(int timeline, Map<String, Long> horizons) {
   private boolean isProven(ReplicationSlot copy, Lsn replayed) {
     var horizon = horizons.get(copy.name());
     return horizon != null
+        && copy.sender().isEmpty()
         && hasReached(copy, horizon)
         && copy.confirmed().filter(it -> it.compareTo(replayed) <= 0).isPresent();
   }
@@ -78,14 +80,39 @@ public record SlotCopies(int timeline, Map<String, Long> horizons) {
     if (!view.settings().useSlots() || (!isPrimary && !areWanted(view))) {
       return Copying.NONE;
     }
-    var isKnown = observed && (isPrimary || view.leader().isPresent());
+    var isKnown =
+        observed
+            && (isPrimary || view.leader().isPresent())
+            && view.leaderSlots().stream().allMatch(SlotReport::isComplete);
     var slots = new ArrayList<>(view.existing());
     view.leaderSlots().ifPresent(it -> slots.addAll(it.slots()));
     var configured = view.settings().slots().logical();
     return new Copying(
         slots.stream().anyMatch(ReplicationSlot::hasFailover) || (!isKnown && before.byServer()),
         slots.stream().anyMatch(it -> !it.hasFailover() && configured.containsKey(it.name()))
+            || copiesUnlisted(view)
             || (!isKnown && before.byFile()));
+  }
+
+  private static boolean copiesUnlisted(SlotView view) {
+    return view.place() == SlotView.Place.PRIMARY
+        ? view.existing().stream().anyMatch(view.unlisted()::wants)
+        : !wantedUnlisted(view).isEmpty()
+            || view.existing().stream()
+                .anyMatch(it -> !it.isPhysical() && originalOf(view, it).isPresent());
+  }
+
+  /**
+   * The leader's unlisted slots that this standby should have. One that is never promoted is spared
+   * the restart and the feedback.
+   */
+  static List<String> wantedUnlisted(SlotView view) {
+    var unlisted = view.unlisted();
+    return view.leaderSlots().filter(_ -> areWanted(view) && view.tags().mayLead()).stream()
+        .flatMap(it -> it.slots().stream())
+        .filter(it -> it.isUsable() && unlisted.wants(it) && !view.threatensDisk(it))
+        .map(ReplicationSlot::name)
+        .toList();
   }
 
   static boolean areWanted(SlotView view) {
@@ -99,15 +126,14 @@ public record SlotCopies(int timeline, Map<String, Long> horizons) {
     return !tags.noStream() && tags.replicateFrom().isEmpty();
   }
 
-  /** The leader's slot of that name, if this standby is to have a file copy of it. */
+  /** The leader's slot of that name, if this standby may have a file copy of it. */
   static Optional<ReplicationSlot> original(SlotView view, String name) {
     var configured = view.settings().slots().logical().get(name);
-    return configured == null || !areWanted(view)
-        ? Optional.empty()
-        : view.leaderSlots()
-            .flatMap(it -> it.find(name))
-            .filter(it -> it.isUsable() && !it.hasFailover() && configured.describes(it))
-            .filter(it -> !view.settings().slots().ignores(it));
+    return view.leaderSlots()
+        .filter(_ -> areWanted(view))
+        .flatMap(it -> it.find(name))
+        .filter(it -> it.isUsable() && !it.hasFailover() && !view.settings().slots().ignores(it))
+        .filter(it -> configured == null ? view.unlisted().mayKeep(it) : configured.describes(it));
   }
 
   /**
@@ -116,8 +142,7 @@ public record SlotCopies(int timeline, Map<String, Long> horizons) {
    */
   static Optional<ReplicationSlot> originalOf(SlotView view, ReplicationSlot copy) {
     var configured = view.settings().slots().logical().get(copy.name());
-    return configured != null
-            && configured.describes(copy)
+    return (configured == null ? !copy.isPhysical() : configured.describes(copy))
             && copy.isUsable()
             && !copy.hasFailover()
             && !isOutdated(view, copy)

@@ -97,7 +97,9 @@ public record SlotOverview(
     var configured = Optional.ofNullable(settings.slots().logical().get(name));
     var found = report.get().find(name);
     if (found.isEmpty()) {
-      return missing(name, configured, readyOn);
+      return report.get().isComplete()
+          ? missing(name, configured, readyOn)
+          : new Verdict(State.WAITING, "the primary has too many slots to report them all");
     }
     var slot = found.get();
     if (slot.lost()) {
@@ -107,10 +109,13 @@ public record SlotOverview(
       return new Verdict(
           State.NOT_KEPT, "its type, database or plugin differs from its definition in slots");
     }
-    return whyNotKept(slot, settings, all)
+    var unlisted = UnlistedSlots.of(settings.slots(), members, Set.of());
+    var copies = copies(name, slot.isPhysical(), readyOn, awaited(slot, report.get()));
+    return whyNotKept(slot, settings, all, unlisted)
+        .filter(_ -> !unlisted.mayKeep(slot) || copies.state() != State.READY)
         .map(it -> new Verdict(State.NOT_KEPT, it))
         .or(() -> unfinished(slot))
-        .orElseGet(() -> copies(name, slot.isPhysical(), readyOn, awaited(slot, report.get())));
+        .orElse(copies);
   }
 
   private static Optional<Verdict> unfinished(ReplicationSlot slot) {
@@ -141,7 +146,7 @@ public record SlotOverview(
    * @param all the members, whose physical slots are kept
    */
   public static Optional<String> whyNotKept(
-      ReplicationSlot slot, DynamicSettings settings, Set<NodeId> all) {
+      ReplicationSlot slot, DynamicSettings settings, Set<NodeId> all, UnlistedSlots unlisted) {
     var name = slot.name();
     if (slot.temporary()) {
       return Optional.of("it is temporary");
@@ -152,15 +157,11 @@ public record SlotOverview(
     if (slot.isPhysical() && settings.slots().physical().contains(name)) {
       return Optional.empty();
     }
-    var isKept =
-        slot.isPhysical()
-            ? all.stream().map(SlotNames::of).anyMatch(name::equals)
-            : slot.hasFailover() || settings.slots().logical().containsKey(name);
-    if (!isKept) {
-      return Optional.of(
-          slot.isPhysical()
-              ? "it is not listed in slots"
-              : "it has no failover option and is not listed in slots");
+    if (slot.isPhysical() && all.stream().map(SlotNames::of).noneMatch(name::equals)) {
+      return Optional.of("it is not listed in slots");
+    }
+    if (unlisted.covers(slot) && !unlisted.wants(slot)) {
+      return unlisted.whyNotWanted(slot);
     }
     return Optional.of("postgresql.use_slots is off").filter(_ -> !settings.useSlots());
   }

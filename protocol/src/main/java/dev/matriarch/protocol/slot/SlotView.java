@@ -70,6 +70,10 @@ public record SlotView(
     return leader.flatMap(MemberStatus::slots);
   }
 
+  UnlistedSlots unlisted() {
+    return UnlistedSlots.of(settings.slots(), reachable.values(), Set.of());
+  }
+
   Optional<ReplicationSlot> find(String name) {
     return existing.stream().filter(it -> it.name().equals(name)).findFirst();
   }
@@ -81,6 +85,11 @@ public record SlotView(
 
   boolean fillsDisk(ReplicationSlot slot) {
     return end.flatMap(at -> space.filter(it -> it.isExhaustedBy(slot.retainedBytes(at))))
+        .isPresent();
+  }
+
+  boolean threatensDisk(ReplicationSlot slot) {
+    return end.flatMap(at -> space.filter(it -> it.isThreatenedBy(slot.retainedBytes(at))))
         .isPresent();
   }
 

@@ -244,7 +244,7 @@ public record MemberStatus(
         problems,
         archiveBacklog,
         backup,
-        slots.map(it -> new SlotReport(List.of(), it.ready())),
+        slots.map(it -> new SlotReport(List.of(), it.ready(), it.used())),
         hold,
         poolers,
         procedure,

@@ -92,7 +92,7 @@ class LogicalSlotsTest {
   }
 
   @Test
-  void onlyPermanentSlotsWithoutFailoverAreCopiedAsFilesAndOnlyToDirectStandbys() {
+  void permanentSlotsWithoutFailoverAreCopiedAsFilesAndOnlyToDirectStandbys() {
     assertThat(plan(standby(PLAIN).defines(true)).fetch()).containsExactly("cdc");
     assertThat(plan(standby(PLAIN)).needsRestart()).isFalse();
     assertThat(plan(standby(FAILOVER).defines(true)).needsRestart()).isFalse();
@@ -118,7 +118,7 @@ class LogicalSlotsTest {
     assertThat(plan(standby(PLAIN).defines(true).has(PLAIN)).steps()).isEmpty();
     assertThat(plan(ahead.has(with(PLAIN, false, true))).steps()).containsExactly(DROP);
 
-    var undefined = standby(PLAIN).has(PLAIN);
+    var undefined = standby().has(PLAIN);
     assertThat(LogicalPlan.of(undefined.view(), Set.of("cdc")).steps()).containsExactly(DROP);
     assertThat(plan(undefined).steps()).as("not the agent's copy").isEmpty();
   }

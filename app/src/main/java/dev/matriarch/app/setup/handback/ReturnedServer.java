@@ -12,6 +12,8 @@ import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.PlainConf;
+import dev.matriarch.postgres.file.AgentDirectory;
+import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.RunningPostmaster;
@@ -196,6 +198,9 @@ final class ReturnedServer {
     if (!isLeader) {
       dropped.addAll(dynamic.slots().physical());
       dropped.addAll(dynamic.slots().logical().keySet());
+      // Only the agent's list has the copies of unlisted logical slots.
+      var control = AgentDirectory.control(settings.cluster().dataDir());
+      dropped.addAll(new MemberSlotsFile(control).names());
     }
     for (var member : cluster.members()) {
       var source = member.source().or(cluster::stoppedLeader).orElseThrow();
@@ -205,6 +210,7 @@ final class ReturnedServer {
     var slots = dataDir.resolve("pg_replslot");
     var existing = DirectoryEntries.names(slots).toList();
     dropped.retainAll(existing);
+    dropped.removeAll(kept);
     kept.retainAll(existing);
     if (!dropped.isEmpty()) {
       plan.announce(

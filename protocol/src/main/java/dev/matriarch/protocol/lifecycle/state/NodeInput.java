@@ -12,6 +12,7 @@ import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.LoginAnswer;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.record.RecordChange;
@@ -100,6 +101,9 @@ public sealed interface NodeInput {
   record CauseLogged(Duration now, String cause) implements NodeInput {}
 
   record TransactionsListed(Duration now, List<String> oldest) implements NodeInput {}
+
+  /** The primary's slots after the checkpoint of a planned stop. */
+  record SlotsListed(Duration now, List<ReplicationSlot> slots) implements NodeInput {}
 
   /** The state of a PgBouncer process on this host has changed. */
   record PoolersReported(Duration now, List<PoolerReport> poolers) implements NodeInput {}

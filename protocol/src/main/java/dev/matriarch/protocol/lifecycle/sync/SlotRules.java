@@ -5,13 +5,19 @@ import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.slot.ArchiveRetention;
 import dev.matriarch.protocol.slot.SlotCopies;
+import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.slot.SlotOverview;
+import dev.matriarch.protocol.slot.SlotUse;
+import dev.matriarch.protocol.slot.UnlistedSlots;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.server.SlotReport;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -35,10 +41,42 @@ public final class SlotRules {
       copies = observed ? watch.copies().next(view) : watch.copies();
       copying = SlotCopies.copying(view, observed, watch.copying());
     }
-    turn.slots = new SlotWatch(copies, copying);
+    turn.slots = new SlotWatch(copies, copying, use(node, turn.now));
     if (!turn.dynamic.slots().copying().equals(copying)) {
       turn.dynamic = turn.dynamic.with(turn.dynamic.slots().with(copying));
     }
+  }
+
+  /** A switchover can end before the next observation would show a slot that was just used. */
+  public static void listed(NodeTurn turn, List<ReplicationSlot> slots) {
+    var look = turn.postgres.observed().filter(_ -> turn.postgres.primary().isPresent());
+    if (look.isPresent() && look.get().seen() instanceof Observation.Seen.Up(var status, var low)) {
+      var seen = new Observation.Seen.Up(status.withLogicalSlotsOf(slots), low);
+      turn.postgres = turn.postgres.with(Optional.of(look.get().with(seen)));
+      turn.slots =
+          new SlotWatch(turn.slots.copies(), turn.slots.copying(), use(turn.node(), turn.now));
+    }
+  }
+
+  private static SlotUse use(NodeState node, Duration now) {
+    var before = node.slots().use();
+    if (node.postgres().primary().isPresent()) {
+      var slots = node.postgres().status().orElseThrow().slots();
+      return before.next(slots, true, StandbyProvisions.walEnd(node).orElseThrow(), now);
+    }
+    return node.leaderStatus()
+        .filter(it -> it.role() == PgRole.PRIMARY && it.newest().isPresent())
+        .flatMap(leader ->
+            leader
+                .slots()
+                .map(it ->
+                    before.next(it.slots(), it.isComplete(), leader.newest().orElseThrow(), now)))
+        .orElse(before);
+  }
+
+  private static UnlistedSlots unlisted(NodeState node) {
+    return UnlistedSlots.of(
+        node.dynamic().slots(), node.members().all().values(), node.slots().use().used());
   }
 
   private static boolean hasLogicalSlots(NodeState node) {
@@ -52,9 +90,10 @@ public final class SlotRules {
 
   /** The logical slots of a primary that standbys should have a copy of. */
   public static Set<String> keptLogical(NodeState node) {
+    var unlisted = unlisted(node);
     return node.postgres().status().map(InstanceStatus::slots).orElse(List.of()).stream()
         .filter(it -> node.postgres().primary().isPresent() && !it.isPhysical() && it.isUsable())
-        .filter(it -> SlotOverview.whyNotKept(it, node.dynamic(), Set.of()).isEmpty())
+        .filter(it -> SlotOverview.whyNotKept(it, node.dynamic(), Set.of(), unlisted).isEmpty())
         .map(ReplicationSlot::name)
         .collect(Collectors.toCollection(TreeSet::new));
   }
@@ -65,7 +104,8 @@ public final class SlotRules {
         .map(it ->
             new SlotReport(
                 limited(node, ArchiveRetention.otherSlots(it.slots())),
-                ready(node, node.slots().copies())));
+                ready(node, node.slots().copies()),
+                Optional.of(node.slots().use().used())));
   }
 
   /** For operators: the slot, the agent's or a user's, whose WAL is filling the local disk. */
@@ -86,11 +126,16 @@ public final class SlotRules {
     if (slots.size() <= SlotReport.SLOTS_MAX) {
       return slots;
     }
-    var configured = node.dynamic().slots().logical();
+    var settings = node.dynamic().slots();
+    var members = node.members().addresses().keySet().stream().map(SlotNames::of).toList();
+    var unlisted = unlisted(node);
     return slots.stream()
         .sorted(
-            Comparator.comparing(
-                it -> !(it.isPhysical() || it.hasFailover() || configured.containsKey(it.name()))))
+            Comparator.comparing((ReplicationSlot it) -> !members.contains(it.name()))
+                .thenComparing(
+                    it -> !it.hasFailover() && !settings.logical().containsKey(it.name()))
+                .thenComparing(it -> !settings.physical().contains(it.name()))
+                .thenComparing(it -> !unlisted.wants(it)))
         .limit(SlotReport.SLOTS_MAX)
         .toList();
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.status.server;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import java.util.List;
@@ -11,14 +12,28 @@ import java.util.Set;
  *
  * @param slots at most {@link #SLOTS_MAX}
  * @param ready on a standby, the logical slots that consumers could use after its promotion
+ * @param used the primary's logical slots that this member has seen in use; absent from an agent of
+ *     an earlier version
  */
-public record SlotReport(List<ReplicationSlot> slots, Set<String> ready) {
+public record SlotReport(
+    List<ReplicationSlot> slots, Set<String> ready, Optional<Set<String>> used) {
   /** A member's status travels as one message. */
   public static final int SLOTS_MAX = 256;
 
   public SlotReport {
     slots = List.copyOf(slots);
     ready = OrderedCopy.set(ready);
+    used = used.map(OrderedCopy::set);
+  }
+
+  public SlotReport(List<ReplicationSlot> slots, Set<String> ready) {
+    this(slots, ready, Optional.empty());
+  }
+
+  /** Whether a slot that is not listed here does not exist. A full list may have been cut. */
+  @JsonIgnore
+  public boolean isComplete() {
+    return slots.size() < SLOTS_MAX;
   }
 
   public Optional<ReplicationSlot> find(String name) {

@@ -21,6 +21,9 @@ public final class RoutingKeys {
   /** The value of {@code pgbouncer.databases} with which nothing is pooled. */
   public static final String NO_DATABASES = "none";
 
+  /** The value of {@code pgbouncer.pool_percent} that a new cluster gets. */
+  public static final int NEW_POOL_PERCENT = 50;
+
   /** The rest is for direct connections and the agents. */
   private static final int POOL_PERCENT_MAX = 80;
 

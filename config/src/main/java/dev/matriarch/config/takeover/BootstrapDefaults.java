@@ -1,5 +1,9 @@
 package dev.matriarch.config.takeover;
 
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.dynamic.MergePatch;
+import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.BootstrapMethod;
@@ -7,28 +11,46 @@ import dev.matriarch.protocol.sync.IncarnationName;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The defaults of a cluster that takes nothing over. They are written into its first dynamic
- * configuration, because Patroni and older agents read a missing {@code synchronous_mode} as off.
+ * configuration, because in a stored one a missing {@code synchronous_mode} means off, and missing
+ * {@code pgbouncer.databases} mean all.
  */
 final class BootstrapDefaults {
   private BootstrapDefaults() {}
 
   /** Leaves the settings of a witness, and of a member with existing data, as they are. */
   static Takeover withDefaults(AgentSettings settings) {
-    if (!isNew(settings) || settings.bootstrap().dcs().containsKey(SynchronousKeys.MODE)) {
+    if (!isNew(settings)) {
       return new Takeover.Begin(settings, List.of());
     }
-    if (!IncarnationName.canName(settings.name())) {
-      return new Takeover.Unusable(
-          "a new cluster has synchronous_mode: quorum, and the member name is '%s'. %s"
-              .formatted(settings.name(), SynchronousKeys.BAD_NAME));
+    var dcs = withPools(settings);
+    if (!dcs.containsKey(SynchronousKeys.MODE)) {
+      if (!IncarnationName.canName(settings.name())) {
+        return new Takeover.Unusable(
+            "a new cluster has synchronous_mode: quorum, and the member name is '%s'. %s"
+                .formatted(settings.name(), SynchronousKeys.BAD_NAME));
+      }
+      var quorum = new LinkedHashMap<>(dcs);
+      quorum.put(SynchronousKeys.MODE, "quorum");
+      dcs = settings.store().isPresent() ? quorum : SynchronousKeys.withLease(quorum);
     }
-    var dcs = new LinkedHashMap<>(settings.bootstrap().dcs());
-    dcs.put(SynchronousKeys.MODE, "quorum");
-    var written = settings.store().isPresent() ? dcs : SynchronousKeys.withLease(dcs);
-    return new Takeover.Begin(settings.with(settings.bootstrap().withDcs(written)), List.of());
+    return new Takeover.Begin(settings.with(settings.bootstrap().withDcs(dcs)), List.of());
+  }
+
+  /** A PgBouncer for which no database is named pools none. */
+  private static Map<String, Object> withPools(AgentSettings settings) {
+    var dcs = settings.bootstrap().dcs();
+    var dynamic = DynamicSettingsReader.read(dcs).settings();
+    var pooled = EffectiveRouting.of(settings, dynamic).pgBouncer().databases();
+    if (dynamic.routing().poolerDatabases().isPresent() || !pooled.equals(Map.of("*", ""))) {
+      return dcs;
+    }
+    var defaults =
+        Map.of("databases", RoutingKeys.NO_DATABASES, "pool_percent", RoutingKeys.NEW_POOL_PERCENT);
+    return MergePatch.apply(Map.of("pgbouncer", defaults), dcs);
   }
 
   private static boolean isNew(AgentSettings settings) {

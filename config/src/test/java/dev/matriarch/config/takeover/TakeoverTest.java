@@ -5,6 +5,8 @@ import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
 import dev.matriarch.config.Loading;
 import dev.matriarch.config.SettingsLoader;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +15,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +35,10 @@ final class TakeoverTest {
   @TempDir private Path dataDir = Path.of("");
 
   private AgentSettings settings() {
+    return settings("");
+  }
+
+  private AgentSettings settings(String more) {
     return Loading.loaded(
             SettingsLoader.parse(
                 """
@@ -52,8 +59,9 @@ final class TakeoverTest {
                   data_dir: %s
                   authentication:
                     replication: {username: replicator, password: secret}
+                %s
                 """
-                    .formatted(dataDir)))
+                    .formatted(dataDir, more)))
         .settings();
   }
 
@@ -105,6 +113,22 @@ final class TakeoverTest {
     assertThat(((Takeover.Begin) Takeover.of(settings())).settings().bootstrap().dcs())
         .containsEntry("synchronous_mode", "quorum")
         .containsAllEntriesOf(settings().bootstrap().dcs());
+  }
+
+  @Test
+  void onlyExistingDataPoolsDatabasesThatAreNotNamed() throws IOException {
+    var socket = "pgbouncer: {socket: /run/.s.PGSQL.6432%s}";
+
+    assertThat(pooled(settings(socket.formatted("")))).isEmpty();
+    assertThat(pooled(settings(socket.formatted(", databases: {app: ''}")))).containsExactly("app");
+    Files.writeString(dataDir.resolve("PG_VERSION"), "17\n");
+    assertThat(pooled(settings(socket.formatted("")))).containsExactly("*");
+  }
+
+  private static Set<String> pooled(AgentSettings file) {
+    var begun = ((Takeover.Begin) Takeover.of(file)).settings();
+    var dynamic = DynamicSettingsReader.read(begun.bootstrap().dcs()).settings();
+    return EffectiveRouting.of(begun, dynamic).pgBouncer().databases().keySet();
   }
 
   @Test

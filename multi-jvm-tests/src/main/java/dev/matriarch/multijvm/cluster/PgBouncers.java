@@ -37,6 +37,7 @@ public final class PgBouncers {
       poolers.ports.put(node, port);
       var key = "\npgbouncer:\n  socket: %s/.s.PGSQL.%d".formatted(node.folder(), port);
       node.edit("\ncluster:\n", key + "\ncluster:\n");
+      node.edit("\n  dcs:\n", "\n  dcs:\n    pgbouncer: {databases: {'*': ''}}\n");
       UncheckedFiles.write(
           node.folder().resolve("users"), "\"postgres\" \"%s\"\n".formatted(NodeFile.PASSWORD));
       poolers.write(node, "");

@@ -27,7 +27,6 @@ public final class NewPgBouncer {
   public static final String NO_USERS =
       "; The agent provides the lookup role's password. Add only users of your own.\n";
   private static final String SOCKET = "/var/run/postgresql/.s.PGSQL.6432";
-  private static final int POOL_PERCENT = 50;
 
   private NewPgBouncer() {}
 
@@ -44,7 +43,7 @@ public final class NewPgBouncer {
     }
     if (carried.poolerSockets().isEmpty() && carried.poolerDatabases().isEmpty()) {
       section.put("databases", RoutingKeys.NO_DATABASES);
-      section.put("pool_percent", POOL_PERCENT);
+      section.put("pool_percent", RoutingKeys.NEW_POOL_PERCENT);
     }
     if (!pooled.isEmpty()) {
       var databases = new TreeMap<String, String>();

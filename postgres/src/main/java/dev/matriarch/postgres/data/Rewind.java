@@ -59,6 +59,11 @@ public record Rewind(
 
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
+  /** Those in the tablespace {@code pg_default}. */
+  private static final String DATABASES = "SELECT oid FROM pg_database WHERE dattablespace = 1663";
+
+  private static final long FIRST_USER_OID = 16384;
+
   private static final Pattern FIRST_LOG =
       Pattern.compile("START WAL LOCATION: \\S+ \\(file ([0-9A-F]{24})\\)");
 
@@ -212,6 +217,10 @@ public record Rewind(
       if (obstacle.isPresent()) {
         return obstacle;
       }
+      var lost = lostDatabase(connection);
+      if (lost.isPresent()) {
+        return Optional.of(new Result.Cannot("files of a database are missing in " + lost.get()));
+      }
       checkpointIfAllowed(connection);
       var timeline = Checkpoint.timeline(connection);
       return timeline == source.timeline()
@@ -228,6 +237,22 @@ public record Rewind(
                   "could not run a checkpoint on %s: %s"
                       .formatted(source.server(), e.getMessage())));
     }
+  }
+
+  /**
+   * The directory of a database whose files were deleted. Recovery creates them again with only the
+   * blocks in the WAL. pg_rewind would keep those holes, and hide them by adding {@code
+   * PG_VERSION}. A directory that is absent may be of a database that only the source has created.
+   */
+  private Optional<Path> lostDatabase(Connection source) throws SQLException {
+    for (long oid : Sql.rows(source, DATABASES, row -> row.getLong(1))) {
+      var directory = dataDir.resolve("base/" + oid);
+      if ((oid < FIRST_USER_OID || Files.exists(directory))
+          && Files.notExists(directory.resolve("PG_VERSION"))) {
+        return Optional.of(directory);
+      }
+    }
+    return Optional.empty();
   }
 
   /**

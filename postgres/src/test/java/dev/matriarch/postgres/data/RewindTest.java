@@ -13,6 +13,7 @@ import dev.matriarch.postgres.Remains;
 import dev.matriarch.postgres.TestMount;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.data.Rewind.Result;
+import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.os.OsUser;
@@ -83,6 +84,7 @@ class RewindTest {
     promote(4);
     a.execute("INSERT INTO t SELECT 7 FROM generate_series(1, 1000)");
     b.execute("INSERT INTO t VALUES (1)");
+    b.execute("CREATE DATABASE later");
     b.execute("CREATE ROLE powerless; GRANT powerless TO rewinder");
     b.execute("ALTER ROLE rewinder SET role = powerless");
     b.execute("ALTER ROLE rewinder SET local_preload_libraries = 'missing'");
@@ -139,6 +141,20 @@ class RewindTest {
     c.start();
     awaitStreaming(c, d);
     eventually(() -> c.query("SELECT sum(n) FROM t").equals("10000"));
+  }
+
+  /** pg_rewind would succeed, and leave the files that recovery has created with their holes. */
+  @Test
+  void primaryThatHasLostItsDatabaseFilesIsNotRewound() throws Exception {
+    promote(2);
+    a.execute("INSERT INTO t VALUES (7)");
+    a.kill();
+    DurableFiles.deleteContent(a.dataDir().resolve("base"));
+
+    assertThat(rewind(a, BIN, false, b, 2))
+        .isInstanceOfSatisfying(
+            Result.Cannot.class, it -> assertThat(it.why()).contains("missing", "base/"));
+    assertThat(a.mark().isSet()).isFalse();
   }
 
   @Test

@@ -167,6 +167,9 @@ public final class SettingsExchange implements ClusterTrial.Others {
   /** The last result stands if the leader's agent is silent, which other conditions report. */
   void compare(LeaderComparison comparison) throws IOException, SQLException {
     var known = view.get();
+    if (collationFault().isPresent() && known.filter(this::hasUnaskableLeader).isPresent()) {
+      collations.orElseThrow().forget();
+    }
     var leader = known.flatMap(LeaderComparison::comparableLeader);
     if (leader.isEmpty()) {
       var isLeader = known.flatMap(NodeView::leader).equals(Optional.of(self));
@@ -196,6 +199,16 @@ public final class SettingsExchange implements ClusterTrial.Others {
       comparison.compare(
           profile, settings(), known.orElseThrow().self().tags().mayLead(), HostClock.now());
     }
+  }
+
+  /** Its collations will never be known, so those of an earlier leader would count for good. */
+  private boolean hasUnaskableLeader(NodeView known) {
+    return known
+        .leader()
+        .filter(it -> !it.equals(self))
+        .flatMap(known::statusIfReachable)
+        .filter(it -> !it.runsMatriarch() || peers.apply(it.node()).isEmpty())
+        .isPresent();
   }
 
   private DynamicSettings settings() {

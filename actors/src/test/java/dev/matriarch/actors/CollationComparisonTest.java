@@ -60,6 +60,10 @@ class CollationComparisonTest {
     assertThat(fault()).as("after a restart").isPresent();
     comparison.compare(Optional.empty(), now);
     assertThat(fault()).as("without a leader").isPresent();
+    restart();
+    comparison.forget();
+    restart();
+    assertThat(fault()).as("under a leader that cannot be asked").isEmpty();
     assertThat(faultBeside(software())).as("all have changed alike").isEmpty();
 
     inShop("ALTER COLLATION public.german REFRESH VERSION");

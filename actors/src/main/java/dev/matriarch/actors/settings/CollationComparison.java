@@ -27,7 +27,7 @@ public final class CollationComparison {
 
   private final PostgresHost host;
   private final CollationQuery query;
-  private Collations stored = Collations.UNKNOWN;
+  private Optional<Collations> stored = Optional.empty();
   private Map<String, String> searchedFor = Map.of();
   private List<String> unrecordedNamed = List.of();
   private Duration searchAt = Duration.ZERO;
@@ -93,11 +93,16 @@ public final class CollationComparison {
     publish(found.withCatalog(unrecorded));
   }
 
+  /** Ends the comparison with the last leader. */
+  public void forget() throws IOException {
+    publish(Collations.UNKNOWN);
+  }
+
   private void publish(Collations found) throws IOException {
     host.resources().collations().set(found);
-    if (!found.equals(stored)) {
+    if (!stored.equals(Optional.of(found))) {
       DurableFiles.replace(file(host), ResponseJson.write(found));
-      stored = found;
+      stored = Optional.of(found);
     }
   }
 

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import java.util.ArrayList;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -152,5 +153,14 @@ class DutyScenarioTest {
     scene.leader.duties = UPGRADED;
     scene.leader.crash(30_000_000);
     assertThat(scene.cluster.await(it -> it.postgres.isManagedPrimary())).isEqualTo(scene.leader);
+  }
+
+  /** As with etcd, when all hosts start after an upgrade. */
+  @Test
+  void noMemberIsBarredWhileTheLastLeaderIsUnknown() {
+    var cluster = new ScriptedCluster(false);
+    cluster.world.hosts().forEach(it -> it.duties = UPGRADED);
+
+    assertThat(cluster.settle().postgres.isManagedPrimary()).isTrue();
   }
 }

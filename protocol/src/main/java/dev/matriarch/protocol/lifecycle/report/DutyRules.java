@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.report;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -41,11 +42,15 @@ public final class DutyRules {
   }
 
   /**
-   * The last leader never is, so a cluster whose hosts have all changed alike keeps one. A barred
-   * member becomes the chosen successor only if an operator names it.
+   * The last leader never is, so a cluster whose hosts have all changed alike keeps one. With etcd,
+   * agents that start without a leader do not know which member that was. A barred member becomes
+   * the chosen successor only if an operator names it.
    */
   private static boolean mayBeBarred(NodeState node) {
-    return !node.holdsLease() && !node.wasElectedLast() && !node.isChosenSuccessor();
+    return node.record().flatMap(ClusterRecord::elected).isPresent()
+        && !node.holdsLease()
+        && !node.wasElectedLast()
+        && !node.isChosenSuccessor();
   }
 
   /** For operators. A keeper's failure, and a primary's archiver, have their own reports. */

@@ -66,7 +66,7 @@ reload_haproxy() {
 update_haproxy() {
   local lines
   kept_commands '[a-z].*HAPROXY_HOST' >"$work/advice"
-  mapfile -t lines < <(sed "s/HAPROXY_HOST/${address[client]}/; s/ && /\n/g" "$work/advice")
+  mapfile -t lines < <(sed "s/HAPROXY_HOST/${address[client]}/; s/ ADDRESS / 127.0.0.1 /; s/ && /\n/g" "$work/advice")
   reload_haproxy "$1" "${lines[@]}"
 }
 

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The {@code member} commands keep HAProxy's file current, and say how to put it into effect. */
 final class MemberAdviceTest {
   private static final String RELOAD = "ssh HAPROXY_HOST systemctl reload haproxy";
-  private static final String PRINT = "matriarch print-config haproxy >haproxy.cfg && scp";
+  private static final String PRINT =
+      "matriarch print-config haproxy --haproxy-bind ADDRESS >haproxy.cfg && scp";
   private static final String CONFIG =
       """
       {"maintenance": ["node2", "node3"], "pgbouncer": {"socket": "/var/run/postgresql/.s.PGSQL.6432"}}

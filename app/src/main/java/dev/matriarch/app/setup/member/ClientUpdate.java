@@ -79,8 +79,9 @@ public record ClientUpdate(
     out.println(
         copy.orElse(
             """
-            When all members are running, update each HAProxy. The reload ends its sessions:
-              matriarch print-config haproxy >haproxy.cfg && scp -p haproxy.cfg HAPROXY_HOST:/etc/haproxy/\
+            When all members are running, update each HAProxy. The reload ends its sessions.
+            ADDRESS is where it listens: 127.0.0.1 beside the application, 0.0.0.0 on a load balancer.
+              matriarch print-config haproxy --haproxy-bind ADDRESS >haproxy.cfg && scp -p haproxy.cfg HAPROXY_HOST:/etc/haproxy/\
             """));
     out.println("  ssh HAPROXY_HOST systemctl reload haproxy");
     out.println(

@@ -20,12 +20,16 @@ stop_postgresql() {
   while [[ -e /proc/$pid/cwd ]]; do sleep 0.1; done
 }
 
-# keep_pgbouncer PROGRAM
 # As "matriarch install" does, this creates the files that PgBouncer includes. PgBouncer has no state, and ends with the container.
 keep_pgbouncer() {
+  local program
+  program=$(PATH=$PATH:/usr/sbin command -v pgbouncer) || {
+    say "warning: $1 is ignored, because the image has no PgBouncer. Build it with --pgbouncer."
+    return
+  }
   (umask 077 && mkdir -p "$agent_dir" && touch -a "$agent_dir"/pgbouncer{,-logins}.ini)
   while true; do
-    setpriv --inh-caps -all --ambient-caps -all setsid env -i "$1" "$etc/pgbouncer.ini"
+    setpriv --inh-caps -all --ambient-caps -all setsid env -i "$program" "$1"
     say "PgBouncer exited with status $?; restarting it"
     sleep 1
   done
@@ -47,10 +51,7 @@ run_agent() {
 }
 
 supervise() {
-  local status=0 marker logs pgbouncer=''
-  # Otherwise a rolling update of the image would end one PgBouncer after the other unnoticed.
-  [[ ! -e $etc/pgbouncer.ini ]] || pgbouncer=$(PATH=$PATH:/usr/sbin command -v pgbouncer) ||
-    die "$etc/pgbouncer.ini exists, but the image has no PgBouncer. Build the image with --pgbouncer."
+  local status=0 marker logs
   set +e
   trap 'stopping=yes; signal_agent TERM' TERM INT QUIT
   trap 'signal_agent HUP' HUP
@@ -59,7 +60,7 @@ supervise() {
   marker=$!
   tail -q -n 0 -s 0.25 --pid "$marker" -F "$agent_dir"/control/{postgresql,guardian}.log 2>/dev/null &
   logs=$!
-  [[ -z $pgbouncer ]] || keep_pgbouncer "$pgbouncer" &
+  [[ ! -e $etc/pgbouncer.ini ]] || keep_pgbouncer "$etc/pgbouncer.ini" &
   until [[ -n $stopping ]]; do
     run_agent
     status=$?

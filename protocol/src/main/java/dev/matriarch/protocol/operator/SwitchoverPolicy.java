@@ -200,6 +200,9 @@ public final class SwitchoverPolicy {
 
   /** Only the member knows what keeps it from taking a copy. */
   private static String wayToCopy(MemberStatus member) {
+    if (member.slots().filter(it -> it.used().isEmpty()).isPresent()) {
+      return "see `matriarch slots`, upgrade its agent if the slot is not listed in slots";
+    }
     return member.conditions().orElse(List.of()).stream()
             .anyMatch(it -> it.has(ConditionCode.SLOT_FAILING))
         ? "resolve its warning in `matriarch list`"

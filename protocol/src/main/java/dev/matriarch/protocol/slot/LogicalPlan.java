@@ -160,11 +160,12 @@ public record LogicalPlan(
     var unlisted = view.unlisted();
     var isUnwanted =
         view.settings().slots().ignores(copy)
+            || !SlotCopies.areWanted(view)
             || view.leader().filter(it -> !it.runsMatriarch()).isPresent();
     var isTooLarge = unlisted.wants(copy) ? view.fillsDisk(copy) : view.threatensDisk(copy);
     return unlisted.covers(copy)
         && view.place() == SlotView.Place.STANDBY
-        && view.streams()
+        && (view.streams() || view.leader().isPresent())
         && (isTooLarge || (isUnwanted && !view.paused()));
   }
 

@@ -70,6 +70,9 @@ class SwitchoverPolicyTest {
     assertThat(judge(Kind.SWITCHOVER)).satisfies(refusedWith("no usable copy of the logical slot"));
     assertThat(judge(Kind.FAILOVER, B)).isEqualTo(new Verdict.HandOver(B));
 
+    others.put(B, agent.slots(Optional.of(new SlotReport(List.of(), Set.of()))).build());
+    assertThat(judge(Kind.SWITCHOVER)).satisfies(refusedWith("upgrade its agent"));
+
     others.put(B, agent.slots(Optional.of(new SlotReport(List.of(), logicalSlots))).build());
     assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(B));
   }

@@ -123,6 +123,20 @@ class UnlistedSlotsTest {
   }
 
   @Test
+  void aStandbyThatReplaysFromTheArchiveDropsItsCopyToo() {
+    var scene = used(standby(PLAIN)).has(PLAIN);
+    scene.streams = false;
+    assertThat(plan(scene, CDC).steps()).isEmpty();
+    scene.tags = new Tags(Map.of("nostream", true));
+    assertThat(plan(scene, CDC).steps()).containsExactly(DROP);
+    scene.tags = Tags.NONE;
+    scene.space = Optional.of(new WalSpace(9 << 20, 1 << 20));
+    assertThat(plan(scene, CDC).steps()).containsExactly(DROP);
+    scene.leader = Optional.empty();
+    assertThat(plan(scene, CDC).steps()).as("it may be a primary that is elected again").isEmpty();
+  }
+
+  @Test
   void theSlotOfADemotedPrimaryBecomesACopy() {
     var copies = plan(primary(PLAIN), Set.of()).copies();
     assertThat(plan(standby(ADVANCED).has(PLAIN), copies).steps()).containsExactly(ADVANCE);

@@ -133,7 +133,9 @@ final class LogicalSlotKeeper {
     obstacles = obstacles(plan, node.self(), objection);
     if (!plan.needsRestart()) {
       restartNeededSince = Optional.empty();
-      if (stagedAt.isPresent() && view.streams()) {
+      if (stagedAt.isPresent()
+          && view.streams()
+          && view.leader().flatMap(MemberStatus::slots).isPresent()) {
         unstage();
       }
     } else if (change.isPresent() && restartNeededSince.isPresent()) {
@@ -222,6 +224,7 @@ final class LogicalSlotKeeper {
         "restarting the standby to update its copies of the logical replication slots {}",
         String.join(", ", names));
     restartedAt = Optional.of(now);
+    stagedAt = Optional.empty(); // a requested restart keeps its change
     inbox.send(at -> new NodeInput.RestartNeeded(at, "its copies of logical slots have to change"));
   }
 

@@ -238,7 +238,8 @@ class MemberSlotsTest {
             false,
             Map.of(),
             Optional.of(Lsn.parse(node.query("SELECT pg_current_wal_flush_lsn()"))),
-            space);
+            space,
+            Set.of());
     var expiry = SlotExpiry.NONE.next(view, now.minusMinutes(1)).next(view, now);
     return SlotPlan.of(view, expiry, lastWanted, now);
   }

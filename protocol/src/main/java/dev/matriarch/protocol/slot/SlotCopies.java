@@ -80,10 +80,12 @@ public record SlotCopies(int timeline, Map<String, Long> horizons) {
     if (!view.settings().useSlots() || (!isPrimary && !areWanted(view))) {
       return Copying.NONE;
     }
+    // A leader reports no slots for a moment after each reload.
     var isKnown =
         observed
-            && (isPrimary || view.leader().isPresent())
-            && view.leaderSlots().stream().allMatch(SlotReport::isComplete);
+            && (isPrimary
+                || view.leaderSlots().filter(SlotReport::isComplete).isPresent()
+                || view.leader().filter(it -> !it.runsMatriarch()).isPresent());
     var slots = new ArrayList<>(view.existing());
     view.leaderSlots().ifPresent(it -> slots.addAll(it.slots()));
     var configured = view.settings().slots().logical();

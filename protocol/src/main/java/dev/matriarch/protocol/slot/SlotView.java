@@ -28,6 +28,8 @@ import java.util.SortedMap;
  * @param reachable the members that report a status, on any timeline
  * @param end of the WAL that a primary has flushed, or a standby has replayed
  * @param space on the disk of the local WAL
+ * @param used the primary's logical slots that this node has seen in use. Its own report lacks them
+ *     after each reload
  */
 public record SlotView(
     NodeId self,
@@ -43,7 +45,8 @@ public record SlotView(
     boolean paused,
     Map<NodeId, MemberStatus> reachable,
     Optional<Lsn> end,
-    Optional<WalSpace> space) {
+    Optional<WalSpace> space,
+    Set<String> used) {
 
   /** The node's role in replication. */
   public enum Place {
@@ -71,7 +74,7 @@ public record SlotView(
   }
 
   UnlistedSlots unlisted() {
-    return UnlistedSlots.of(settings.slots(), reachable.values(), Set.of());
+    return UnlistedSlots.of(settings.slots(), reachable.values(), used);
   }
 
   Optional<ReplicationSlot> find(String name) {

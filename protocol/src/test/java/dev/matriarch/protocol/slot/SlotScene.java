@@ -37,6 +37,7 @@ public final class SlotScene {
   Optional<MemberStatus> leader = Optional.empty();
   boolean streams = true;
   boolean paused;
+  Set<String> used = Set.of();
   Optional<WalSpace> space = Optional.empty();
   final Map<NodeId, MemberStatus> reachable = new TreeMap<>();
   final SortedMap<NodeId, SlotView.Peer> peers = new TreeMap<>();
@@ -100,7 +101,8 @@ public final class SlotScene {
         paused,
         reachable,
         Optional.of(megabytes(REPLAYED)),
-        space);
+        space,
+        used);
   }
 
   static Lsn megabytes(long count) {

@@ -106,6 +106,16 @@ class UnlistedSlotsTest {
   }
 
   @Test
+  void feedbackStaysOnWhileTheLeaderReloadsAndReportsNoSlots() {
+    var reloading = status(B, PgRole.PRIMARY, 1, Tags.NONE, Optional.empty());
+    var on = new Copying(false, true);
+    assertThat(SlotCopies.copying(standby().ledBy(reloading).has(PLAIN).view(), true, on))
+        .isEqualTo(on);
+    assertThat(SlotCopies.copying(standby().ledBy(patroni(B)).view(), true, on))
+        .isEqualTo(Copying.NONE);
+  }
+
+  @Test
   void aCopyThatNothingWouldAdvanceIsDropped() {
     assertThat(plan(ignoring(standby(ADVANCED).has(PLAIN)), CDC).steps()).containsExactly(DROP);
     assertThat(plan(standby().ledBy(patroni(B)).has(PLAIN), CDC).steps()).containsExactly(DROP);
@@ -211,8 +221,7 @@ class UnlistedSlotsTest {
 
   /** The leader reports no use, like an agent of an earlier version. */
   private static SlotScene used(SlotScene scene, String name) {
-    var own = new SlotReport(List.of(), Set.of(), Optional.of(Set.of(name)));
-    scene.reachable.put(A, status(A, PgRole.REPLICA, 1, Tags.NONE, Optional.of(own)));
+    scene.used = Set.of(name);
     return scene;
   }
 

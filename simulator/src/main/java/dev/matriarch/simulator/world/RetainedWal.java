@@ -10,6 +10,7 @@ import dev.matriarch.protocol.slot.SlotPlan;
 import dev.matriarch.protocol.slot.SlotView;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The segments that one data directory still has, and the agent's slot that retains them. A standby
@@ -133,6 +134,7 @@ final class RetainedWal {
         view.paused(),
         view.reachable(),
         view.end(),
-        Optional.of(space));
+        Optional.of(space),
+        Set.of());
   }
 }

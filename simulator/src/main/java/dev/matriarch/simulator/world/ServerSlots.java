@@ -291,6 +291,7 @@ final class ServerSlots {
         view.reachable(),
         view.end().map(it -> scaled(it.bytes())),
         Optional.of(FULL)
-            .filter(_ -> world.injectsFaults && plannedUs % FULL_EVERY_US > FULL_EVERY_US * 3 / 4));
+            .filter(_ -> world.injectsFaults && plannedUs % FULL_EVERY_US > FULL_EVERY_US * 3 / 4),
+        Set.of());
   }
 }

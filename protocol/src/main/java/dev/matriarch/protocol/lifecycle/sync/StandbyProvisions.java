@@ -117,7 +117,8 @@ public final class StandbyProvisions {
         node.isLeftToOperator(),
         node.members().all(),
         walEnd(node),
-        node.writes().disk().space());
+        node.writes().disk().space(),
+        node.slots().use().used());
   }
 
   static Optional<Lsn> walEnd(NodeState node) {

@@ -345,7 +345,7 @@ run_step() {
 check_production() {
   start_capture
   set_up_production "$1"
-  expect 'doctor --strict passes, and has nothing to say about the new cluster' has_no_finding
+  expect 'doctor --strict passes, and asks for no action on the cluster' has_no_finding
   expect 'the manual shows the printed string' grep -Fx -- "${dsn[direct]}" "$files/../../docs/getting-started/production.md"
   expect_current_haproxy
   connect_application "${dsn[direct]}"

@@ -51,6 +51,12 @@ class RepositoryCloneTest {
   }
 
   @Test
+  void aMemberIsClonedAfterTwoPromotionsWithinOneSegment() throws IOException {
+    assertThat(RepositoryScenario.run(Scenario.class, folder, "2.45", "two promotions"))
+        .containsOnlyOnce(CLONED + "timeline 2 began and ended in one WAL segment");
+  }
+
+  @Test
   void aMemberIsClonedIfItsReplayFails() throws IOException {
     assertThat(RepositoryScenario.run(Scenario.class, folder, "2.45", "failing replay"))
         .containsOnlyOnce(FAILED + "PostgreSQL exited");
@@ -84,6 +90,7 @@ class RepositoryCloneTest {
       switch (name) {
         case "restored" -> restored(a);
         case "outdated" -> outdated(a);
+        case "two promotions" -> twoPromotions(a);
         default -> cloned(name, a);
       }
     }
@@ -110,6 +117,24 @@ class RepositoryCloneTest {
 
       awaitRows(c, b);
       assertThat(label(c)).contains("pgBackRest");
+    }
+
+    private void twoPromotions(TestAgent a) throws Exception {
+      var b = follower(host("b"), a, 1);
+      write(a);
+      replace(a, b, 2);
+      var c = follower(host("c"), b, 2);
+      replace(b, c, 3);
+
+      awaitRows(follower(host("a"), c, 3), c);
+    }
+
+    private void replace(TestAgent leader, TestAgent next, int timeline) throws Exception {
+      awaitRows(next, leader);
+      stop(leader);
+      configureFor(next.host);
+      next.leads(record(next, timeline));
+      next.isReady();
     }
 
     private static String password(TestAgent member) {

@@ -138,6 +138,9 @@ final class RepositoryRestore {
             identifier, tools.binaries().version().major(), wal.timeline(), wal.history(), size);
     listedBy = Optional.of(HostClock.now().plus(RepositorySpeed.PATIENCE));
     var backup = choose(lineage, wal.retained().from());
+    StepFailure.ifAny(
+        CloneRules.unstreamable(backup, wal.history(), wal.retained().from(), size).stream()
+            .toList());
     var start = new Lsn(lineage.number(backup.firstSegment()) * size);
     var directories = destination.plan(backup, start.bytesBehind(leaderEnd()));
     requireTablespaces(backup, directories);

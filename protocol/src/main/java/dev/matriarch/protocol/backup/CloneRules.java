@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.backup;
 
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.model.WalName;
@@ -10,8 +11,10 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.text.ProgressText;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.stream.Gatherers;
 
 /** Decides whether a new or rebuilt member gets its data from a backup, or from another member. */
 public final class CloneRules {
@@ -104,6 +107,29 @@ public final class CloneRules {
         .map(_ ->
             "backup %s is from before the cluster's data was replaced"
                 .formatted(backup.summary().label()));
+  }
+
+  /**
+   * Why the leader cannot stream the WAL behind this backup. PostgreSQL sends the end of a timeline
+   * from the next one's file, and a promotion within that same segment renames that file to {@code
+   * .partial}. A clone begins after it.
+   *
+   * @param retained the WAL before this position comes from the archive, and is not streamed
+   */
+  public static Optional<String> unstreamable(
+      Stanza.Backup backup, TimelineHistory history, Lsn retained, long segmentBytes) {
+    var first = WalName.timeline(backup.firstSegment());
+    return history.ancestors().stream()
+        .filter(it -> it.timeline() >= first && it.forkLsn().compareTo(retained) >= 0)
+        .gather(Gatherers.windowSliding(2))
+        .filter(it ->
+            it.size() == 2
+                && it.getFirst().forkLsn().bytes() / segmentBytes
+                    == it.getLast().forkLsn().bytes() / segmentBytes)
+        .findFirst()
+        .map(it ->
+            "timeline %d began and ended in one WAL segment, so the leader cannot stream the WAL behind backup %s"
+                .formatted(it.getLast().timeline(), backup.summary().label()));
   }
 
   /**

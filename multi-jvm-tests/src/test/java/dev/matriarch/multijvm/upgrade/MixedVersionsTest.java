@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.cluster.Distribution;
 import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
@@ -91,6 +92,44 @@ class MixedVersionsTest {
         writeInNewSessions(cluster);
       }
       assertThat(cluster.awaitHealthy().query("SELECT count(*) FROM notes")).containsExactly("17");
+    }
+  }
+
+  @Test
+  void anUpgradedStandbyKeepsAnUnlistedSlotOfAnOlderLeader() throws IOException {
+    var program = OlderProceduresTest.released("0.6.0");
+    try (var cluster =
+        TestCluster.inQuorumMode("older-slot", 3, "postgresql.parameters.wal_level", "logical")) {
+      cluster.nodes().forEach(it -> it.setProgram(program));
+      cluster.startAll();
+      var leader = cluster.awaitHealthy();
+      var inserts =
+          "SELECT count(*) FROM pg_logical_slot_get_changes('cdc', NULL, NULL)"
+              + " WHERE data LIKE 'table public.t: INSERT%'";
+      leader.execute("CREATE TABLE t (id int)");
+      leader.execute("SELECT pg_create_logical_replication_slot('cdc', 'test_decoding')");
+      leader.execute("INSERT INTO t VALUES (0)");
+      assertThat(leader.query(inserts)).containsExactly("1");
+      leader.execute("INSERT INTO t SELECT generate_series(1, 100)");
+
+      var upgraded = cluster.others(leader).getFirst();
+      cluster.awaitQuorum(leader, 2);
+      upgraded.killAgent();
+      upgraded.setProgram(Distribution.program());
+      upgraded.start();
+      cluster.await(
+          "a copy on " + upgraded,
+          TestCluster.TIMEOUT,
+          () ->
+              leader.rest().json("/slots").stream()
+                  .flatMap(JsonNode::valueStream)
+                  .filter(it -> it.path("name").asText().equals("cdc"))
+                  .anyMatch(it -> !it.path("ready_on").isEmpty()));
+      cluster.awaitHealthy();
+      cluster.awaitQuorum(leader, 2);
+      leader.operate("switchover", "--force");
+      assertThat(cluster.awaitHealthy()).isEqualTo(upgraded);
+      assertThat(upgraded.query(inserts)).containsExactly("100");
     }
   }
 

@@ -142,7 +142,9 @@ public record SettingsWork(
         new ArrayList<>(
             review.unusableAddresses(
                 hosts, host.map(it -> it.settings().listenAddresses()).orElse("*")));
-    review.unusablePools(hosts.size()).ifPresent(all::add);
+    var hasPgBouncer =
+        known.members().values().stream().anyMatch(it -> !it.poolers().orElse(List.of()).isEmpty());
+    review.unusablePools(hosts.size(), hasPgBouncer).ifPresent(all::add);
     all.addAll(new VerificationChecks(host, known).refusals(review));
     EncryptionRules.of(known)
         .refusal(review.before().backup(), review.after().backup())

@@ -119,11 +119,15 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
    * fit into {@code max_connections}.
    *
    * @param servers the number of members with PostgreSQL
+   * @param hasPgBouncer whether a member reports one, which its own file may configure
    */
-  public Optional<String> unusablePools(int servers) {
+  public Optional<String> unusablePools(int servers, boolean hasPgBouncer) {
+    var keepsPgBouncer =
+        !after.routing().poolerSockets().isEmpty()
+            || (hasPgBouncer && before.routing().poolerSockets().isEmpty());
     if (before.routing().poolerDatabases().isPresent()
         && after.routing().poolerDatabases().isEmpty()
-        && !after.routing().poolerSockets().isEmpty()) {
+        && keepsPgBouncer) {
       return Optional.of(
           "without an entry in pgbouncer.databases, all databases would be pooled. Name them as in"
               + " {app: \"\"}, or set it to none.");

@@ -50,10 +50,13 @@ public record PoolBudget(long maxConnections, int percent, int processes) {
 
   /**
    * The size of a role's pool. PgBouncer takes only idle connections from one pool for another, so
-   * two busy roles must leave one for the password lookups.
+   * two busy roles must leave one for the password lookups. One size applies to all databases, so
+   * it follows the largest limit.
    */
   public long poolSize(SortedMap<String, String> databases) {
-    return Math.max(1, (share(databases) - 1) / 2);
+    var share = share(databases);
+    var largest = databases.values().stream().mapToLong(it -> ownLimit(it).orElse(share)).max();
+    return Math.max(1, (largest.orElse(share) - 1) / 2);
   }
 
   /** Why these entries need more than the budget. */

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -160,11 +161,14 @@ class SharedKeysTest {
   void removingTheLastPooledDatabaseDoesNotPoolAll() {
     var section = "pgbouncer: {socket: /run/.s.PGSQL.6432%s}";
 
-    assertThat(MemberReview.of(yaml(ALL), yaml(section.formatted(""))).unusablePools(3))
+    assertThat(MemberReview.of(yaml(ALL), yaml(section.formatted(""))).unusablePools(3, true))
         .hasValueSatisfying(it -> assertThat(it).contains("set it to none"));
     for (var next : List.of(section.formatted(", databases: none"), "ttl: 30")) {
-      assertThat(MemberReview.of(yaml(ALL), yaml(next)).unusablePools(3)).isEmpty();
+      assertThat(MemberReview.of(yaml(ALL), yaml(next)).unusablePools(3, true)).isEmpty();
     }
+    var withOwnSockets = MemberReview.of(yaml("pgbouncer: {databases: {a: ''}}"), yaml("ttl: 30"));
+    assertThat(withOwnSockets.unusablePools(3, true)).isPresent();
+    assertThat(withOwnSockets.unusablePools(3, false)).isEmpty();
   }
 
   @Test
@@ -177,9 +181,14 @@ class SharedKeysTest {
 
     assertThat(budget.applyTo(databases).values())
         .containsExactly("max_db_connections=6", "max_db_connections=5", "max_db_connections=5");
+    assertThat(budget.poolSize(new TreeMap<>(Map.of("a", "max_db_connections=15")))).isEqualTo(7);
     assertThat(budget.within(80).applyTo(databases)).containsEntry("b", "max_db_connections=3");
-    assertThat(MemberReview.of(Map.of(), yaml(config.formatted(12))).unusablePools(3)).isEmpty();
-    assertThat(MemberReview.of(Map.of(), yaml(config.formatted(13))).unusablePools(3).orElseThrow())
+    assertThat(MemberReview.of(Map.of(), yaml(config.formatted(12))).unusablePools(3, true))
+        .isEmpty();
+    assertThat(
+            MemberReview.of(Map.of(), yaml(config.formatted(13)))
+                .unusablePools(3, true)
+                .orElseThrow())
         .contains("need 51 connections", "allows 50");
     assertThat(PoolBudget.of(read(ALL), 3)).isEmpty();
   }

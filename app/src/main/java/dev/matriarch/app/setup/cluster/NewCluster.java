@@ -92,7 +92,7 @@ public final class NewCluster {
     }
     dynamic = merged;
     MemberReview.of(Map.of(), dynamic)
-        .unusablePools(members.size() - witnesses)
+        .unusablePools(members.size() - witnesses, false)
         .ifPresent(it -> {
           throw new CliFailure("--pool: " + it);
         });

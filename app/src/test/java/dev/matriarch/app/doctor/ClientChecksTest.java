@@ -113,16 +113,19 @@ final class ClientChecksTest {
   void aFullServerIsNotBlamedOnPgHba() {
     var sessions = new ArrayList<Connection>();
     try {
-        assertThatThrownBy(() -> {
-              while (true) {
-                sessions.add(PgConnection.local(postgres).open("test", Duration.ofMinutes(1)));
-              }
-            })
-            .hasFieldOrPropertyWithValue("SQLState", "53300");
+      assertThatThrownBy(
+              () -> {
+                while (true) {
+                  sessions.add(PgConnection.local(postgres).open("test", Duration.ofMinutes(1)));
+                }
+              })
+          .hasFieldOrPropertyWithValue("SQLState", "53300");
 
-      assertThat(LoginChecks.of(settings, DynamicSettingsReader.read(Map.of()).settings(), List.of()))
+      assertThat(
+              LoginChecks.of(settings, DynamicSettingsReader.read(Map.of()).settings(), List.of()))
           .singleElement()
-.satisfies(it -> assertThat(it.hint()).contains("max_connections").doesNotContain("pg_hba"));
+          .satisfies(
+              it -> assertThat(it.hint()).contains("max_connections").doesNotContain("pg_hba"));
     } finally {
       sessions.forEach(Sql::discard);
     }

@@ -42,7 +42,8 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
       case DIRECT -> haproxy(host, DIRECT_PORT, Kind.HAPROXY, Pooling.NONE);
       case READ -> haproxy(host, READ_PORT, Kind.HAPROXY_READ, Pooling.NONE);
       case POOLED ->
-          haproxy(host, POOLED_PORT, Kind.HAPROXY, pooling(options.database.or(() -> options.user)));
+          haproxy(
+              host, POOLED_PORT, Kind.HAPROXY, pooling(options.database.or(() -> options.user)));
       case HOST_LIST -> hostList(choice, options.pgbouncer);
       case VIRTUAL_IP -> virtualIp(host.or(() -> configured("/virtual_ip").findFirst()));
     };
@@ -119,9 +120,9 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
     }
     throw new CliFailure(
         database
-            .map(
+            .map(it ->
                 "database \"%s\" is not in pgbouncer.databases. Use --route direct, or pool it as described in docs/production/pgbouncer.md."
-                    ::formatted)
+                    .formatted(it))
             .orElse("--route pooled requires --dbname with a database of pgbouncer.databases"));
   }
 

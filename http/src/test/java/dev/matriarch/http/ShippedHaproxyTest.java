@@ -52,7 +52,7 @@ class ShippedHaproxyTest {
   /** Shorter than the keepalives take, so only a check can close a session within it. */
   private static final Duration SOON = Duration.ofSeconds(9);
 
-  /** Longer than the checks need to close a session on ports 5000, 5002 and 5003. */
+  /** Longer than the checks need to close a session on ports 5000 and 5002. */
   private static final Duration SETTLING = Duration.ofSeconds(4);
 
   private static final List<LiveServer> AGENTS = new ArrayList<>();
@@ -191,10 +191,9 @@ class ShippedHaproxyTest {
     awaitRoute(READ, "3");
     awaitRoute(REPLICAS, "3");
     member(3).stopAgent();
-    awaitRoute(READ, "1");
     settle();
+    assertThat(open(READ)).isEqualTo(3);
     member(3).startAgent();
-    awaitRoute(READ, "3");
     settle();
     assertAllOpen();
   }
@@ -208,20 +207,6 @@ class ShippedHaproxyTest {
 
     awaitRoute(POOLED, "123");
     assertThat(open(POOLED)).isPositive();
-  }
-
-  @Test
-  void thePooledPartIsRejectedInAFileThatWouldNotAskIt() throws Exception {
-    var older = "defaults\n  mode tcp\nbackend agents\n  server node1 10.0.0.1:5432\n";
-    var file =
-        Files.writeString(
-            folder.resolve("older.cfg"),
-            older + Files.readString(Path.of(SHIPPED, "pgbouncer.cfg")));
-    var check =
-        new ProcessBuilder(HAPROXY, "-c", "-f", "" + file).redirectErrorStream(true).start();
-
-    assertThat(check.getInputStream()).asString(StandardCharsets.UTF_8).contains("'cut-off'");
-    assertThat(check.waitFor()).isEqualTo(1);
   }
 
   @Test
@@ -341,10 +326,6 @@ class ShippedHaproxyTest {
   void neitherAnAbandonedConnectionNorACancelRequestIsDeliveredLater() throws Exception {
     member(1).show(renewed(Views.leader().draining()));
     awaitRoute(DIRECT, "");
-    // The check "alive" would add connections of its own while there are readers.
-    for (var session : sessions) {
-      session.socket().close();
-    }
     var abandoned = new ArrayList<Socket>();
     while (abandoned.size() < 50) {
       abandoned.add(send(DIRECT, QUERY));

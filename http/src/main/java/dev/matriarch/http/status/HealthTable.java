@@ -38,6 +38,10 @@ final class HealthTable {
 
   /** The HTTP status of a health check. */
   static int status(String path, Query query, Optional<NodeSnapshot> snapshot) {
+    if (HealthCheck.of(path).equals(Optional.of(HealthCheck.READ_ONLY))
+        && query.first("prefer").equals(Optional.of("standby"))) {
+      return snapshot.map(it -> readerStatus(query, it)).orElse(DRAIN);
+    }
     var healthy = isHealthy(path, query, snapshot);
     if (isSet(query, "drain")) {
       if (snapshot.filter(it -> drainsReaders(path, query, it)).isPresent()) {
@@ -69,9 +73,16 @@ final class HealthTable {
     return snapshot.view().detail().draining() && snapshot.holdsLock();
   }
 
-  /** A load balancer would take a leader that only fails {@code /primary} for a standby. */
-  private static boolean readsAsLeader(Query query, NodeSnapshot snapshot) {
-    return servesAsLeader(snapshot) && !(isSet(query, "current") && isAboutToStop(snapshot));
+  /** Readers go to standbys, and lose their sessions only where the data grows stale. */
+  private static int readerStatus(Query query, NodeSnapshot snapshot) {
+    if (hasLostPrimary(snapshot)
+        || (isLate(query, snapshot) && !isInMaintenance(snapshot.view()))) {
+      return Answer.code(false);
+    }
+    var takesReaders =
+        passes(HealthCheck.REPLICA, query, snapshot)
+            || (passes(HealthCheck.STANDBY_LEADER, query, snapshot) && tagsMatch(query, snapshot));
+    return takesReaders ? Answer.code(true) : DRAIN;
   }
 
   /** A standby that is in maintenance or late fails its check, but may keep its sessions. */
@@ -132,8 +143,7 @@ final class HealthTable {
               && (!isSet(query, "promoted") || isPromoted(snapshot));
       case REPLICA -> isReplica(query, snapshot) && tagsMatch(query, snapshot);
       case READ_ONLY ->
-          (readsAsLeader(query, snapshot) || isReplica(query, snapshot))
-              && tagsMatch(query, snapshot);
+          (servesAsLeader(snapshot) || isReplica(query, snapshot)) && tagsMatch(query, snapshot);
       case HEALTH -> serves(snapshot) && tagsMatch(query, snapshot);
       case SYNC -> inPart(SyncPart.SYNC, query, snapshot) && tagsMatch(query, snapshot);
       case QUORUM -> inPart(SyncPart.QUORUM, query, snapshot) && tagsMatch(query, snapshot);
@@ -144,7 +154,7 @@ final class HealthTable {
           poolersRoute(snapshot.view())
               && !new PrimaryContact(snapshot.view()).isCutOff()
               && tagsMatch(query, snapshot);
-      case CUT_OFF -> hasLostPrimary(query, snapshot);
+      case CUT_OFF -> hasLostPrimary(snapshot);
     };
   }
 
@@ -156,10 +166,10 @@ final class HealthTable {
   }
 
   /** Whether its sessions would be better off on any member that has the primary. */
-  private static boolean hasLostPrimary(Query query, NodeSnapshot snapshot) {
+  private static boolean hasLostPrimary(NodeSnapshot snapshot) {
     var contact = new PrimaryContact(snapshot.view());
     return contact.isCutOff()
-        || ((contact.isStuck() || isLate(query, snapshot)) && !isInMaintenance(snapshot.view()))
+        || (contact.isStuck() && !isInMaintenance(snapshot.view()))
         || snapshot.mayBeReplaced(UNCONFIRMED_MIN);
   }
 

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.PrimaryContact;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.Test;
 /** The health checks that the shipped HAProxy configuration adds to Patroni's. */
 class RouteChecksTest {
   private static final String CURRENT = "replication_state=streaming&current=true&drain=true";
+  private static final String READERS =
+      "prefer=standby&replication_state=streaming&current=true&lag_seconds=60";
 
   private static int status(Views views, String path, String query) {
     return HealthTable.status(path, Query.parse(query), views.picture());
@@ -57,7 +60,6 @@ class RouteChecksTest {
     var leader = Views.leader().draining();
 
     assertThat(status(leader, "/primary", "drain=true&promoted=true")).isEqualTo(404);
-    assertThat(status(leader, "/read-only", "current=true")).isEqualTo(503);
     assertThat(status(leader, "/read-only", "")).isEqualTo(200);
     assertThat(status(leader, "/primary", "")).isEqualTo(200);
     assertThat(routes(leader)).isEqualTo("pgbouncer 200, replica 503, cut-off 503");
@@ -72,7 +74,31 @@ class RouteChecksTest {
     assertThat(status(late, "/replica", "lag_seconds=60")).isEqualTo(503);
     assertThat(status(late, "/replica", CURRENT + "&lag_seconds=60")).isEqualTo(404);
     assertThat(status(late, "/read-only", CURRENT + "&lag_seconds=60")).isEqualTo(503);
-    assertThat(status(late, "/cut-off", "drain=true&lag_seconds=60")).isEqualTo(200);
+  }
+
+  @Test
+  void readersGoToStandbysAndLeaveOnlyWhereTheDataGrowsStale() {
+    var drained = Map.<String, Object>of("noloadbalance", true);
+    var late = Duration.ofSeconds(61);
+
+    assertThat(List.of(Views.replica(), withoutLeader().leaderless().replicationState("")))
+        .allMatch(it -> status(it, "/read-only", READERS) == 200);
+    assertThat(
+            List.of(
+                Views.leader(),
+                Views.replica().state(PgState.STOPPED),
+                Views.replica().tags(drained),
+                Views.replica().tags(drained).maintenance(DB2).late(late)))
+        .allMatch(it -> status(it, "/read-only", READERS) == 404);
+    assertThat(
+            List.of(
+                Views.replica().late(late),
+                withoutLeader().silent(DB3),
+                Views.replica().replicationState("").trouble("replication is making no progress")))
+        .allMatch(it -> status(it, "/read-only", READERS) == 503);
+    assertThat(HealthTable.status("/read-only", Query.parse(READERS), Optional.empty()))
+        .as("while the agent starts")
+        .isEqualTo(404);
   }
 
   @Test

@@ -283,8 +283,9 @@ class ShippedHaproxyTest {
   @Test
   void readsFallBackToThePrimaryAndItsSessionsStayWhenAStandbyReturns() throws Exception {
     network.silence(Duration.ofSeconds(8), member(2).host(), member(3).host());
-    assertThat(open(READ)).isEqualTo(1);
+    assertEnded(2, READ);
     assertEnded(3, READ);
+    assertThat(open(READ)).isEqualTo(1);
 
     awaitRoute(READ, "23");
     settle();

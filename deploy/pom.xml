@@ -164,6 +164,28 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>distribution-commit-guard</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <!-- The property exec.skip is for the format check. -->
+              <skip>false</skip>
+              <executable>${project.basedir}/lib/commit-guard.sh</executable>
+              <arguments>
+                <argument>--link</argument>
+                <argument>${distribution}/libexec/commit-guard</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

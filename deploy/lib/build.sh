@@ -51,7 +51,11 @@ build_quietly() (
   mkdir -p "${log%/*}"
   exec {lock}>"${log%.log}.lock"
   flock "$lock"
-  ! build_is_current "$@" || exit 0
+  prerequisites_install gcc
+  if build_is_current "$@"; then
+    # Another version of PostgreSQL may have been installed since.
+    exec "$build_root/deploy/lib/commit-guard.sh" --link "$build_root/deploy/target/matriarch/libexec/commit-guard"
+  fi
   prerequisites_install maven java
   say "building, which takes about a minute (the log is $log)"
   main=$(build_inputs distribution "${@:2}") all=$(build_inputs "$@")

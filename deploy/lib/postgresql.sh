@@ -9,6 +9,7 @@ version=${1:-}
 # shellcheck source=deploy/lib/unpack.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/unpack.sh"
 
+"$(dirname -- "${BASH_SOURCE[0]}")/commit-guard.sh" "${version%.*}" >/dev/null
 unpack_for PostgreSQL "$version"
 for bin in /usr/lib/postgresql/"$version"/bin "$target/usr/lib/postgresql/$version/bin"; do
   if [[ -x $bin/initdb ]]; then

@@ -25,7 +25,7 @@ prerequisites_say_release() {
     debian-12 | debian-13) ;;
     *)
       say "This script is tested on Debian 12 and 13, but this system is $(prerequisites_release). If a package cannot be installed, install it" \
-        'manually: a JDK 25, Maven 3.10, PostgreSQL 13 to 19 (server, client and contrib), HAProxy, PgBouncer, iproute2, procps.'
+        'manually: a JDK 25, Maven 3.10, GCC, PostgreSQL 13 to 19 (server, client, contrib and server headers), HAProxy, PgBouncer, iproute2, procps.'
       ;;
   esac
 }
@@ -70,7 +70,7 @@ prerequisites_no_java25() {
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
 # procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
-# promtool, pgbouncer, pg_cron, curl, openssl, rpm, jq, ansible, ansible-lint.
+# promtool, pgbouncer, pg_cron, curl, openssl, rpm, jq, gcc, ansible, ansible-lint.
 prerequisites_install() {
   local name packages=()
   for name in "$@"; do
@@ -107,6 +107,7 @@ prerequisites_install() {
       chromium) prerequisites_on_path chromium || packages+=(chromium fonts-liberation) ;;
       promtool) prerequisites_on_path promtool || packages+=(prometheus) ;;
       shellcheck) prerequisites_on_path shellcheck || packages+=(shellcheck) ;;
+      gcc) { prerequisites_on_path gcc && [[ -e /usr/include/signal.h ]]; } || packages+=(gcc libc6-dev) ;;
       git) prerequisites_on_path git || packages+=(git) ;;
       java) prerequisites_on_path java || packages+=(default-jdk-headless) ;;
       *) die "prerequisites_install: unknown name $name" ;;

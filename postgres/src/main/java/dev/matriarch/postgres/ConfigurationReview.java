@@ -43,12 +43,13 @@ public final class ConfigurationReview {
         FROM pg_ident_file_mappings WHERE error IS NOT NULL\
       """;
 
-  /** The command line overrides ALTER SYSTEM. */
+  /** The command line overrides ALTER SYSTEM, but takes its list of libraries from there. */
   private static final String OVERRIDES =
       """
       SELECT lower(name), setting, 'ALTER SYSTEM' FROM pg_file_settings
        WHERE sourcefile LIKE '%/postgresql.auto.conf'
-         AND name NOT IN (SELECT name FROM pg_settings WHERE source = 'command line')
+         AND name NOT IN (SELECT name FROM pg_settings WHERE source = 'command line'
+                             AND name <> 'shared_preload_libraries')
       UNION ALL
       SELECT lower(split_part(pair, '=', 1)), substr(pair, strpos(pair, '=') + 1), 'ALTER ROLE ALL'
         FROM pg_db_role_setting, unnest(setconfig) pair WHERE setdatabase = 0 AND setrole = 0\

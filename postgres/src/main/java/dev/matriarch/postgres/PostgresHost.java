@@ -276,6 +276,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     }
     logPaths(tools);
     var start = starting(tools, dynamic, role);
+    if (Thread.currentThread().isInterrupted()) {
+      // The trial of the commit guard was cut short, so the server would run without it.
+      return new Outcome.Failed("canceled before PostgreSQL was started");
+    }
     var started =
         role instanceof PgConf.ServerRole.Primary
             ? start.asPrimary(deadline.getAsLong())
@@ -312,11 +316,17 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     files().createDirectories(tools, dynamic);
     var parameters = new StartFallback(this).commandLine(tools, dynamic, role);
+    var libraries =
+        switch (new CommitGuard(this).trial(tools, parameters)) {
+          case CommitGuard.Trial.Passed(var list) -> Optional.of(list);
+          case CommitGuard.Trial.Failed _ -> Optional.<String>empty(); // its review reports this
+        };
     return new PgStart(
         resources.guardian(),
         tools.binaries(),
         tools.user(),
         parameters,
+        libraries,
         () -> new StandbyIdentity(this).environment(tools));
   }
 

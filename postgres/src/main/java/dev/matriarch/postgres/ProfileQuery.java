@@ -48,7 +48,8 @@ public record ProfileQuery(PostgresHost host) {
       SELECT lower(s.name),
         CASE WHEN source IN ('default', 'configuration file', 'command line') THEN current_setting(s.name)
              ELSE lower(coalesce(f.setting, boot_val)) END,
-        vartype, (pending_restart OR source IN ('override', 'environment variable'))::text
+        vartype, (pending_restart OR source IN ('override', 'environment variable')
+                  OR s.name = 'shared_preload_libraries' AND s.setting <> coalesce(f.setting, ''))::text
       FROM pg_settings s LEFT JOIN f ON f.name = lower(s.name)
       WHERE context <> 'internal' AND s.name NOT LIKE '%.%'
       UNION ALL SELECT name, setting, 'string', 'false' FROM f WHERE name LIKE '%.%'

@@ -5,6 +5,7 @@ import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.process.PostmasterOptions;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ record StartFallback(PostgresHost host) {
   /** The spelling of the file is preferred, so that an unchanged value needs no trial. */
   private static final String IN_USE =
       """
-      SELECT s.name, coalesce(f.setting, current_setting(s.name)), s.source
+      SELECT s.name, coalesce(f.setting, current_setting(s.name))
       FROM pg_settings s LEFT JOIN pg_file_settings f ON f.name = s.name AND f.applied
       WHERE s.name IN ('shared_preload_libraries', 'shared_buffers', 'huge_pages')
       """;
@@ -34,9 +35,12 @@ record StartFallback(PostgresHost host) {
   List<String> review(Connection connection, DynamicSettings dynamic) throws SQLException {
     var values = new TreeMap<String, String>();
     var problems = new ArrayList<String>();
+    // The commit guard makes the command line the source of every list of libraries.
+    var overrides = new PostmasterOptions(host.dataDir()).overrides();
     for (var row : Sql.rows(connection, IN_USE, Sql::columns)) {
       values.put(row.get(0), row.get(1));
-      if (row.get(2).equals("command line") && isChanged(dynamic, row.get(0), row.get(1))) {
+      if (overrides.stream().anyMatch(it -> it.startsWith(row.get(0) + "="))
+          && isChanged(dynamic, row.get(0), row.get(1))) {
         problems.add(
             "PostgreSQL was started with the previous %s; correct the new value or this host, and restart PostgreSQL"
                 .formatted(row.get(0)));

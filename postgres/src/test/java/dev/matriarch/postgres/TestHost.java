@@ -79,7 +79,8 @@ public final class TestHost implements TestServer, AutoCloseable {
           case SettingsResult.Invalid(var problems, _) -> throw new AssertionError(problems);
         };
     AgentDirectory.prepare(agent.cluster().dataDir());
-    postgres = new PostgresHost(() -> agent, HostResources.of(() -> agent, TestInstance.GUARDIAN));
+    postgres =
+        new PostgresHost(() -> agent, HostResources.of(() -> agent, TestInstallation.GUARDIAN));
   }
 
   public NodeId name() {

@@ -34,6 +34,11 @@ public record TestMount(Path path) implements AutoCloseable {
         .isInstanceOf(Outcome.Done.class);
   }
 
+  public void forbidExecution() {
+    assertThat(run("mount", "-o", "remount,noexec", path.toString()))
+        .isInstanceOf(Outcome.Done.class);
+  }
+
   @Override
   public void close() {
     assertThat(run("umount", "--lazy", path.toString())).isInstanceOf(Outcome.Done.class);

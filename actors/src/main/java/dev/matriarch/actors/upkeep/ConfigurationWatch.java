@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.CommitGuard;
 import dev.matriarch.postgres.ConfigurationReview;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
@@ -21,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes what a {@link ConfigurationReview} finds. The server is asked when a file or a setting
- * has changed, and otherwise rarely.
+ * Publishes what a {@link ConfigurationReview} finds, and a missing {@link CommitGuard}. The server
+ * is asked when a file or a setting has changed, and otherwise rarely.
  */
 public final class ConfigurationWatch {
   private static final Logger LOG = LoggerFactory.getLogger(ConfigurationWatch.class);
@@ -88,6 +89,7 @@ public final class ConfigurationWatch {
           "configuration " + number,
           found.stream().skip(number).findFirst().map("has a configuration problem: "::concat));
     }
+    problems.report("commit guard", new CommitGuard(host).review(subject.dynamic()));
     last.set(Optional.of(new Reviewed(subject, modified, now, found)));
   }
 }

@@ -65,6 +65,7 @@ public record RunningServer(
             THEN reset_val ELSE current_setting(name) END AS value
           FROM pg_settings
           WHERE source IN ('configuration file', 'command line')
+              AND (name, setting) <> ('shared_preload_libraries', '')
             OR source = 'environment variable' AND name <> 'max_stack_depth'
         UNION ALL
         SELECT lower(name), 1, setting FROM pg_file_settings

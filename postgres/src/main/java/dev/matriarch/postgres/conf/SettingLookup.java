@@ -3,7 +3,6 @@ package dev.matriarch.postgres.conf;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PgBinaries;
-import dev.matriarch.protocol.postgres.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +18,11 @@ public record SettingLookup(PgBinaries binaries, OsUser user, PgConf conf, Strin
 
   /** The value that a server would get from all configuration files. */
   public String inForce() {
+    return ifReadable().orElse("").strip();
+  }
+
+  /** As {@link #inForce}, but with any surrounding spaces, and a failure is not an empty value. */
+  public Optional<String> ifReadable() {
     return ask(List.of());
   }
 
@@ -27,7 +31,7 @@ public record SettingLookup(PgBinaries binaries, OsUser user, PgConf conf, Strin
    * slow, so check {@link #mayBeOperators} first.
    */
   public String operators() {
-    return ask(List.of("-c", "config_file=" + conf.own()));
+    return ask(List.of("-c", "config_file=" + conf.own())).orElse("").strip();
   }
 
   /** Whether the operator's own file sets it, or includes others, which may. */
@@ -47,13 +51,14 @@ public record SettingLookup(PgBinaries binaries, OsUser user, PgConf conf, Strin
         .or(() -> mayBeOperators() ? Optional.of(operators()) : Optional.empty());
   }
 
-  private String ask(List<String> options) {
+  private Optional<String> ask(List<String> options) {
     var argv = new ArrayList<>(List.of(binaries.program("postgres"), "-C", name));
     argv.addAll(List.of("-D", conf.place().dataDir().toString()));
     argv.addAll(options);
-    return PgCommand.of(user.switchTo(), argv).runToSuccess(TIMEOUT)
-            instanceof Outcome.Done(var value)
-        ? value
-        : "";
+    return PgCommand.of(user.switchTo(), argv).run(TIMEOUT)
+                instanceof PgCommand.Result.Exited(var code, var value, _)
+            && code == 0
+        ? Optional.of(value)
+        : Optional.empty();
   }
 }

@@ -5,6 +5,7 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgStart;
+import dev.matriarch.postgres.process.PostmasterOptions;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.postgres.process.StaleLockFiles;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * Replays the write-ahead log of an uncleanly stopped primary to its end, in single-user mode, so
@@ -24,9 +24,6 @@ import java.util.regex.Pattern;
  * <p>An interrupt cancels it: the process is killed, which leaves the directory as it was, unclean.
  */
 public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Duration timeout) {
-  private static final Pattern OVERRIDE =
-      Pattern.compile("\"-c\" \"((?:max|shared)_\\w+=[^\"]*)\"");
-
   public Outcome run() {
     try {
       ServerProcesses.killOrphans(dataDir);
@@ -59,15 +56,10 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
 
   /** The limits and libraries of the last start, where they overrode the configuration files. */
   private List<String> lastOverrides() {
-    try {
-      return OVERRIDE
-          .matcher(Files.readString(dataDir.resolve("postmaster.opts")))
-          .results()
-          .map(it -> it.group(1))
-          .toList();
-    } catch (IOException _) {
-      return List.of();
-    }
+    return new PostmasterOptions(dataDir)
+        .overrides().stream()
+            .filter(it -> it.startsWith("max_") || it.startsWith("shared_"))
+            .toList();
   }
 
   /**

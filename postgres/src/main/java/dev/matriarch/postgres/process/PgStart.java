@@ -32,6 +32,8 @@ import org.slf4j.LoggerFactory;
  * between, the caller receives the guardian and keeps extending its deadline.
  *
  * @param commandLine parameters that ALTER SYSTEM must not override
+ * @param guardedLibraries {@code shared_preload_libraries} with the commit guard. It is passed
+ *     last, so that {@link PostmasterOptions} still shows a list in {@code commandLine}
  * @param environment further variables of the postmaster; asked only for a real start
  */
 public record PgStart(
@@ -39,6 +41,7 @@ public record PgStart(
     PgBinaries binaries,
     OsUser user,
     SortedMap<String, String> commandLine,
+    Optional<String> guardedLibraries,
     Supplier<Map<String, String>> environment) {
   public static final String STANDBY_SIGNAL = "standby.signal";
   public static final String RECOVERY_SIGNAL = "recovery.signal";
@@ -55,10 +58,10 @@ public record PgStart(
   /** More repetitions bring no further speedup. */
   private static final int REHEARSALS = 10;
 
-  /** Without further variables. */
+  /** Without the commit guard and further variables. */
   public PgStart(
       GuardianHome home, PgBinaries binaries, OsUser user, SortedMap<String, String> commandLine) {
-    this(home, binaries, user, commandLine, Map::of);
+    this(home, binaries, user, commandLine, Optional.empty(), Map::of);
   }
 
   /** The result of waiting for a start. */
@@ -171,6 +174,7 @@ public record PgStart(
       argv.add("-c");
       argv.add(name + "=" + value);
     });
+    guardedLibraries.ifPresent(it -> argv.addAll(List.of("-c", "shared_preload_libraries=" + it)));
     return argv;
   }
 

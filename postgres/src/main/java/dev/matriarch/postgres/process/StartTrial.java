@@ -5,6 +5,7 @@ import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.os.ContainerLimits;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.protocol.postgres.ServerLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,8 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -44,6 +47,21 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
   private static final Pattern NOT_LINKED =
       Pattern.compile("base|pg_.*|postmaster\\..*|postgresql\\.conf");
 
+  private sealed interface Result {
+    record Passed(Set<String> libraries) implements Result {}
+
+    record Exited(int code, String output) implements Result {}
+
+    record LacksMemory(String reason) implements Result {}
+
+    record Unknown(String reason) implements Result {}
+  }
+
+  /** Judges the amount of shared memory that the server has asked for. */
+  private interface MemoryCheck {
+    Optional<String> failure(long bytes, Path directory, Map<String, String> options);
+  }
+
   /**
    * Why the server would not start, in its own words; empty if that is not known.
    *
@@ -52,22 +70,57 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
    */
   public Optional<String> failure(
       SortedMap<String, String> parameters, Map<String, String> commandLine) {
+    return switch (attempt(parameters, commandLine, this::lacksMemory)) {
+      case Result.Passed _, Result.Unknown _ -> Optional.empty();
+      case Result.LacksMemory(var reason) -> Optional.of(reason);
+      case Result.Exited(_, var output) ->
+          Optional.of(
+              output
+                  .lines()
+                  .filter(it -> !it.endsWith("database system is shut down"))
+                  .collect(Collectors.joining(" | ")));
+    };
+  }
+
+  /**
+   * Empty only if the server was seen to load this library and all others; otherwise the reason.
+   */
+  public Optional<String> doubtAbout(Path library, Map<String, String> commandLine) {
+    var options = new TreeMap<>(commandLine);
+    options.put("ssl", "off"); // avoids a second run of ssl_passphrase_command
+    return switch (attempt(new TreeMap<>(), options, (_, _, _) -> Optional.empty())) {
+      case Result.Passed(var loaded) when loaded.contains(library.toString()) -> Optional.empty();
+      case Result.Passed _ ->
+          Optional.of("PostgreSQL ignores shared_preload_libraries, which is not a valid list");
+      case Result.LacksMemory(var reason) -> Optional.of(reason);
+      case Result.Exited(var code, var output) ->
+          ServerLog.cause(output, false)
+              .or(() -> Optional.of("a trial start exited with status " + code));
+      case Result.Unknown(var reason) -> Optional.of("could not run a trial start: " + reason);
+    };
+  }
+
+  private Result attempt(
+      SortedMap<String, String> parameters, Map<String, String> commandLine, MemoryCheck check) {
     if (Files.notExists(dataDir.resolve("global/pg_control")) || Files.notExists(configuration)) {
-      return Optional.empty();
+      return new Result.Unknown("the control file or postgresql.conf is missing");
     }
     try {
       var directory = Files.createTempDirectory("matriarch-start");
       try {
         populate(directory, parameters);
-        return run(directory, commandLine).map(it -> it.replace("" + directory, "" + dataDir));
+        var result = run(directory, commandLine, check);
+        return result instanceof Result.Exited(var code, var output)
+            ? new Result.Exited(code, output.replace("" + directory, "" + dataDir))
+            : result;
       } finally {
         for (var entry : entries(directory)) {
           Files.delete(entry);
         }
         Files.delete(directory);
       }
-    } catch (IOException _) {
-      return Optional.empty();
+    } catch (IOException e) {
+      return new Result.Unknown(e.toString());
     }
   }
 
@@ -94,25 +147,30 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     }
   }
 
-  private Optional<String> run(Path directory, Map<String, String> commandLine) {
+  private Result run(Path directory, Map<String, String> commandLine, MemoryCheck check) {
     var options = new TreeMap<>(commandLine);
     options.putAll(ParameterTrial.PLAIN_MESSAGES);
     options.put("data_directory", directory.toString());
     var halting = new TreeMap<>(options);
     halting.putAll(HALTING);
     var debug = new DebugLines();
-    if (!(postgres(directory, halting).run(TIMEOUT, debug)
-        instanceof PgCommand.Result.Exited(_, _, var output))) {
-      return Optional.empty();
-    }
-    return debug.memory.isPresent() || output.contains(HALTED)
-        ? debug.memory.flatMap(it ->
-            tooLarge(it, ContainerLimits.OWN).or(() -> lacksHugePages(it, directory, options)))
-        : Optional.of(
-            output
-                .lines()
-                .filter(it -> !it.endsWith("database system is shut down"))
-                .collect(Collectors.joining(" | ")));
+    return switch (postgres(directory, halting).run(TIMEOUT, debug)) {
+      case PgCommand.Result.NotRun(var reason) -> new Result.Unknown(reason);
+      case PgCommand.Result.TimedOut _ ->
+          new Result.Unknown("it did not end within %d s".formatted(TIMEOUT.toSeconds()));
+      case PgCommand.Result.Exited(_, _, var output)
+          when debug.memory.isPresent() || output.contains(HALTED) ->
+          debug
+              .memory
+              .flatMap(it -> check.failure(it, directory, options))
+              .<Result>map(Result.LacksMemory::new)
+              .orElseGet(() -> new Result.Passed(debug.libraries));
+      case PgCommand.Result.Exited(var code, _, var output) -> new Result.Exited(code, output);
+    };
+  }
+
+  private Optional<String> lacksMemory(long bytes, Path directory, Map<String, String> options) {
+    return tooLarge(bytes, ContainerLimits.OWN).or(() -> lacksHugePages(bytes, directory, options));
   }
 
   private PgCommand postgres(Path directory, Map<String, String> options, String... arguments) {
@@ -177,6 +235,9 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     private static final Pattern MESSAGE =
         Pattern.compile("(FATAL|PANIC|ERROR|WARNING|LOG|DETAIL|HINT|postgres): ");
 
+    private static final Pattern LOADED = Pattern.compile("DEBUG: +loaded library \"(.*)\"");
+
+    private final Set<String> libraries = ConcurrentHashMap.newKeySet();
     private volatile Optional<Long> memory = Optional.empty();
 
     @Override
@@ -185,6 +246,7 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
       if (size.find()) {
         memory = Optional.of(Long.parseLong(size.group(1)));
       }
+      LOADED.matcher(line).results().forEach(it -> libraries.add(it.group(1)));
       return !MESSAGE.matcher(line).lookingAt();
     }
   }

@@ -91,7 +91,8 @@ public final class StatusQuery implements AutoCloseable {
   /**
    * The command line overrides the files, so PostgreSQL does not flag those parameters as {@code
    * pending_restart}; they are compared here. ALTER SYSTEM is ignored for them, because the next
-   * command line overrides it too.
+   * command line overrides it too. The exception is the list of libraries, which each start takes
+   * from the files.
    *
    * <p>PostgreSQL keeps the flag if a value is removed from the files before it has taken effect.
    */
@@ -106,6 +107,8 @@ public final class StatusQuery implements AutoCloseable {
           OR s.source = 'command line' AND f.sourcefile NOT LIKE '%postgresql.auto.conf'
              AND CASE s.vartype WHEN 'bool' THEN f.setting::bool <> s.setting::bool
                                 ELSE f.setting <> s.setting END
+          OR s.source = 'command line' AND s.name = 'shared_preload_libraries'
+             AND coalesce(f.setting, '') <> s.setting
        ORDER BY 1\
       """;
 

@@ -62,6 +62,7 @@ public enum ConditionCode {
   NO_FAILOVER_CANDIDATE(Severity.WARNING),
   OLDER_PATRONI(Severity.WARNING),
   COMMITS_UNPROTECTED(Severity.WARNING),
+  COMMIT_GUARD_MISSING(Severity.WARNING),
 
   // Failures of other services, often as a consequence.
   VIRTUAL_IP_FAILING(Severity.WARNING),

@@ -137,8 +137,11 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     var isLowered =
         (configured != null && SynchronousCommit.isLowered(configured))
             || cluster.conditions(leader).anyMatch(it -> it.has(ConditionCode.COMMITS_UNPROTECTED));
-    return isLowered
-        ? "recent commits with a lowered synchronous_commit could be lost"
+    if (isLowered) {
+      return "recent commits with a lowered synchronous_commit could be lost";
+    }
+    return cluster.conditions(leader).anyMatch(it -> it.has(ConditionCode.COMMIT_GUARD_MISSING))
+        ? "commits that a client has canceled could be lost"
         : "no acknowledged commit would be lost";
   }
 

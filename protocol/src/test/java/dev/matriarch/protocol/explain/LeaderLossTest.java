@@ -9,6 +9,7 @@ import static dev.matriarch.protocol.explain.Members.set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.status.etcd.EtcdReport;
@@ -84,6 +85,16 @@ class LeaderLossTest {
 
     assertThat(text(healthy().set(Optional.of(set(2, A, B))).hears(leader)))
         .endsWith("and recent commits with a lowered synchronous_commit could be lost");
+  }
+
+  @Test
+  void nothingIsPromisedForCanceledCommitsOnALeaderWithoutTheCommitGuard() {
+    var leader = new One(A).primary();
+    var condition = ConditionCode.COMMIT_GUARD_MISSING.of("has none").with(Severity.NOTE);
+    leader.conditions = Optional.of(List.of(condition));
+
+    assertThat(text(healthy().set(Optional.of(set(2, A, B))).hears(leader)))
+        .endsWith("and commits that a client has canceled could be lost");
   }
 
   @Test

@@ -70,6 +70,7 @@ class AdoptionTest {
         .as("not the 30 of bootstrap.dcs")
         .containsExactly("40");
     assertThat(first.query("SHOW work_mem")).as("of its own configuration").containsExactly("5MB");
+    assertReportedAsUnguarded(first);
     // The guardian must also be able to stop an adopted PostgreSQL.
     first.killAgent();
     var next = cluster.awaitPrimary(cluster.others(first), Duration.ofSeconds(30));
@@ -78,6 +79,18 @@ class AdoptionTest {
     assertThat(next.query("SELECT count(*) FROM kept")).containsExactly("5000");
     first.start();
     assertThat(cluster.awaitHealthy()).isEqualTo(next);
+    assertThat(first.query("SHOW matriarch.commit_guard")).containsExactly("on");
+  }
+
+  private void assertReportedAsUnguarded(JvmNode leader) {
+    cluster.await(
+        "a forecast that promises nothing for canceled commits",
+        TestCluster.TIMEOUT,
+        () -> leader.rest().get("/cluster").body().contains("a client has canceled could be lost"));
+    assertThat(leader.rest().get("/metrics").body())
+        .containsPattern("matriarch_condition\\{.*commit_guard_missing.*" + leader.name());
+    assertThat(leader.terminal("doctor", "-f", "tsv").run())
+        .containsPattern("\\bnote\\t.*commit_guard_missing.*matriarch restart " + leader.name());
   }
 
   @Test

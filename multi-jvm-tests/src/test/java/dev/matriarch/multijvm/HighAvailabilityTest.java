@@ -15,6 +15,7 @@ import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.trial.Trial;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -124,11 +125,31 @@ class HighAvailabilityTest {
 
     void partition(JvmNode leader, Trial trial) {
       var postmaster = leader.guarded().orElseThrow().postmaster();
+      leader.execute("CREATE TABLE timed_out (n int)");
       cluster.network().unplug(cluster.number(leader));
+      var acknowledged = insertWithQueryTimeout(leader);
       var successor = awaitSuccessor(leader, trial);
+      assertThat(successor.query("TABLE timed_out")).containsAll(acknowledged);
       cluster.await("the isolated primary to stop", TIMEOUT, () -> !OsProcess.isAlive(postmaster));
       cluster.network().plug(cluster.number(leader));
       assertThat(cluster.awaitHealthy()).isEqualTo(successor);
+    }
+
+    /** Returns the row if the driver, which cancels the waiting commit, reports success. */
+    private static List<String> insertWithQueryTimeout(JvmNode isolated) {
+      var began = System.nanoTime();
+      try (var link = isolated.target().connect();
+          var statement = link.connection().createStatement()) {
+        link.setTimeout(TIMEOUT);
+        statement.setQueryTimeout(1);
+        statement.execute("INSERT INTO timed_out VALUES (1)");
+        return List.of("1");
+      } catch (SQLException e) {
+        assertThat(Duration.ofNanos(System.nanoTime() - began))
+            .as("the query timeout has expired before: %s", e)
+            .isGreaterThan(Duration.ofSeconds(1));
+        return List.of();
+      }
     }
 
     private JvmNode awaitSuccessor(JvmNode leader, Trial trial) {

@@ -26,7 +26,7 @@ from_debian() {
 
 from_conda_forge() {
   command -v micromamba >/dev/null || die "apt-get has no $package, and micromamba is not available to install it from conda-forge"
-  try micromamba create --yes --quiet --no-rc --override-channels --channel conda-forge --root-prefix "$work/root" \
+  try micromamba create --yes --no-rc --override-channels --channel conda-forge --root-prefix "$work/root" \
     --prefix "$work/conda" --platform "$platform" --no-deps "postgresql=$major" "libpq=$major"
   mv "$(dirname -- "$(find "$work/conda/include" -path '*/server/postgres.h')")" "$work/new"
 }

@@ -24,7 +24,7 @@ public final class Leftovers {
               + "|state/(pgbackrest|pg_service)\\.conf|state/control/(events\\.jsonl|started-with)"
               + "|state/control/(guardian\\.(fifo|pid|log)|postgresql\\.log(\\.1)?|reserved-timelines"
               + "|synchronous-standby-names|own-directories|member-slots|replaced-slots|data-volume"
-              + "|archived-wal|backlog-start)");
+              + "|archived-wal|backlog-start|collations)");
 
   private static final Pattern HALF_DONE =
       Pattern.compile(

@@ -110,13 +110,20 @@ final class RouteCost {
     return rates;
   }
 
+  /** The members' addresses change between the runs. */
+  private String withoutHaproxy() {
+    var primary = cluster.awaitReady().place();
+    return "%s host=%s port=%d"
+        .formatted(cluster.dsn("libpq", "--route=direct"), primary.host(), primary.postgresPort());
+  }
+
   private String pgbench(Target target, String... options) {
     var command = new ArrayList<>(List.of(PostgresPrograms.usual().path("pgbench")));
     command.addAll(List.of(options));
     command.add(
         switch (target) {
           case PLAIN -> plain;
-          case QUORUM -> cluster.dsn("libpq", "--route=host-list");
+          case QUORUM -> withoutHaproxy();
           case DIRECT -> cluster.dsn("libpq", "--route=direct");
         });
     return new Launch(command)

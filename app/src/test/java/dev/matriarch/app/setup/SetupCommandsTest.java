@@ -530,8 +530,8 @@ class SetupCommandsTest {
     assertThat(text("c/w/haproxy.cfg"))
         .contains(
             "server on db2.example.com:5432 check port 8008",
-            "server on db2.example.com:5432\n",
-            "srv_is_up(agents/on) if { path_end /on }")
+            "server on db2.example.com:5432 check\n",
+            "{ path /primary/on } { srv_is_up(agents/on) }")
         .doesNotContain("w.example.com", "node3");
     succeeds("certificate renew ./c on");
     assertThat(new MemberFolder(folder.resolve("c/on")).member().host())

@@ -52,7 +52,8 @@ class MemberCommandsTest {
       assertThat(first.operate("show-config"))
           .contains(absent.place().host() + "/32", added.place().host() + "/32")
           .doesNotContain(old + "/32");
-      assertThat(haproxy).hasContent(first.operate("print-config", "haproxy"));
+      assertThat(haproxy)
+          .hasContent(first.operate("print-config", "haproxy", "--haproxy-bind=127.0.0.1"));
 
       third.crash();
       cluster.move(third);
@@ -60,7 +61,8 @@ class MemberCommandsTest {
       Initialized.join(cluster, third, first);
       third.start();
       cluster.awaitHealthy();
-      assertThat(haproxy).hasContent(first.operate("print-config", "haproxy"));
+      assertThat(haproxy)
+          .hasContent(first.operate("print-config", "haproxy", "--haproxy-bind=127.0.0.1"));
 
       // The two vacated addresses do not keep a restarted agent out of the Pekko cluster.
       third.stop(TIMEOUT);

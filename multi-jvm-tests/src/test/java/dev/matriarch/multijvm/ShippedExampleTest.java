@@ -55,7 +55,7 @@ class ShippedExampleTest {
   private static void assertSecured(TestCluster cluster, JvmNode leader) {
     var standby = cluster.others(leader).getFirst();
     assertThat(leader.rest().get("/primary").status()).isEqualTo(200);
-    assertThat(standby.rest().patch("/config", "{\"ttl\": 20}", TIMEOUT).status()).isEqualTo(401);
+    assertThat(standby.rest().patch("/config", "{\"ttl\": 20}", TIMEOUT).status()).isEqualTo(403);
     assertThat(leader.rest().get("/config").status()).isNotEqualTo(200);
     standby.operate("edit-config", "--force", "-p", "work_mem=5MB");
     cluster.await("the change", TIMEOUT, () -> leader.operate("show-config").contains("work_mem"));

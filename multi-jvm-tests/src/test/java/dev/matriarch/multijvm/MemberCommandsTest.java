@@ -46,6 +46,9 @@ class MemberCommandsTest {
       var old = absent.place().host();
       cluster.move(absent);
       first.operate("member", "set-address", absent.name(), absent.place().host(), dir, "--force");
+      var etc = "--to=" + absent.folder().resolve("etc");
+      var renewed = Initialized.directory(cluster).resolve(absent.name());
+      absent.launch(List.of("install", "--certificates", etc, "" + renewed)).require();
       absent.edit(old + ":", absent.place().host() + ":");
       absent.start();
       assertThat(cluster.awaitHealthy()).isEqualTo(added);

@@ -349,6 +349,8 @@ check_production() {
   expect 'the manual shows the printed string' grep -Fx -- "${dsn[direct]}" "$files/../../docs/getting-started/production.md"
   expect_current_haproxy
   connect_application "${dsn[direct]}"
+  expect 'HAProxy leads to the primary on its own host' on client pg_isready -h 127.0.0.1 -p 5000
+  expect 'and admits no other host' not on node1 pg_isready -h "${address[client]}" -p 5000
   start_writer
   finish_tutorial
   stop_writer

@@ -63,6 +63,13 @@ final class FenceRules {
     return turn.local.replication().fencedFor().equals(Optional.of(ballot));
   }
 
+  /** Whether the promised position is where the data ends. Rewound data may be past kept WAL. */
+  static boolean isExact(Transition turn, Ballot ballot) {
+    return turn.voter.fenced()
+        && isFencedFor(turn, ballot)
+        && turn.local.replication().kept().isEmpty();
+  }
+
   /** The ballot that PostgreSQL has to be fenced for. */
   static Optional<Ballot> fenceFor(Transition turn) {
     return turn.fencing
@@ -84,7 +91,7 @@ final class FenceRules {
   }
 
   static void onLocal(Transition turn, LocalPostgres local) {
-    var before = turn.position();
+    var before = turn.promisedPosition();
     var known = turn.local.replication().incarnation();
     var hasFetched = !local.replication().covers().equals(turn.local.replication().covers());
     turn.local = local;
@@ -93,8 +100,8 @@ final class FenceRules {
         .map(ElectionState.Fencing::ballot)
         .filter(it -> isFencedFor(turn, it))
         .ifPresent(it -> VoterRules.promiseFenced(turn, it));
-    if ((hasFetched || !turn.position().equals(before))
-        && turn.position().isPresent()
+    if ((hasFetched || !turn.promisedPosition().equals(before))
+        && turn.promisedPosition().isPresent()
         && mustUpdatePromise(turn)) {
       VoterRules.sendPromise(turn, turn.voter.promised());
     }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election;
 
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.election.state.AddressLease;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionEffect;
@@ -149,6 +150,20 @@ final class Transition {
     var number = local.replication().incarnation();
     var same = number.isEmpty() || number.get() == voter.incarnation().number();
     return same ? local.position().filter(it -> !isLessThanReported(it)) : Optional.empty();
+  }
+
+  /**
+   * The position for a promise. Kept WAL may end before a position that was reported earlier,
+   * because it leaves out what had diverged.
+   */
+  Optional<Position> promisedPosition() {
+    return position()
+        .or(() ->
+            local
+                .replication()
+                .kept()
+                .filter(it -> it.incarnation() == voter.incarnation().number())
+                .map(KeptWal::end));
   }
 
   boolean isLessThanReported(Position position) {

@@ -387,12 +387,12 @@ final class VoterRules {
             ballot,
             turn.voter.incarnation(),
             turn.voter.accepted(),
-            hasForeignData(turn) ? Optional.empty() : turn.position(),
+            hasForeignData(turn) ? Optional.empty() : turn.promisedPosition(),
             CandidateRules.canCampaign(turn),
             FenceRules.hasNoOtherWalSource(turn, ballot),
             IncarnationRules.mayHaveLostRecord(turn),
             BootstrapRules.isUnmeasured(turn.local.hasData(), turn.position()),
-            turn.voter.fenced() && FenceRules.isFencedFor(turn, ballot)));
+            FenceRules.isExact(turn, ballot)));
   }
 
   /**

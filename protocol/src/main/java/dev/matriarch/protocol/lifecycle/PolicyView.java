@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.lifecycle.standby.KeptWalRules;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -51,7 +52,7 @@ final class PolicyView {
         instance,
         node.lease(),
         node.readings().guardian().deadline(),
-        orders.forData(incarnation, registered),
+        orders.forData(incarnation, registered).orAssigning(KeptWalRules.idToReturn(node, instance)),
         node.fenceState(),
         node.walFence().upstream(),
         incarnation.isPresent()

@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param incarnation the ID of the data directory; 0 for data without an ID, empty without data
  * @param generation the generation ID in the data directory, or {@link Generation#NONE}
  * @param ahead the stored finding that this data was ahead of the leader's
+ * @param kept the complete copy of WAL that a rewind has made, in whatever state the data is
  */
 public record Observation(
     long epoch,
@@ -23,7 +24,20 @@ public record Observation(
     boolean shuttingDown,
     Optional<Long> incarnation,
     long generation,
-    Optional<String> ahead) {
+    Optional<String> ahead,
+    Optional<KeptWal> kept) {
+
+  /** Without kept WAL. */
+  public Observation(
+      long epoch,
+      Seen seen,
+      Optional<Postmaster> postmaster,
+      boolean shuttingDown,
+      Optional<Long> incarnation,
+      long generation,
+      Optional<String> ahead) {
+    this(epoch, seen, postmaster, shuttingDown, incarnation, generation, ahead, Optional.empty());
+  }
 
   /** Of a data directory without a generation ID. */
   public Observation(
@@ -54,7 +68,12 @@ public record Observation(
   }
 
   public Observation with(Seen other) {
-    return new Observation(epoch, other, postmaster, shuttingDown, incarnation, generation, ahead);
+    return new Observation(epoch, other, postmaster, shuttingDown, incarnation, generation, ahead, kept);
+  }
+
+  public Observation keeping(Optional<KeptWal> wal) {
+    return new Observation(
+        epoch, seen, postmaster, shuttingDown, incarnation, generation, ahead, wal);
   }
 
   /**

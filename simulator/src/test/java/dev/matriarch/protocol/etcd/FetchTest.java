@@ -92,7 +92,8 @@ class FetchTest {
             Optional.empty(),
             Optional.empty(),
             false,
-            fetching));
+            fetching,
+            Optional.empty()));
   }
 
   private void force(boolean fetches) {

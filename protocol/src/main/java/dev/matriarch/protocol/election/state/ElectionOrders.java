@@ -54,6 +54,12 @@ public record ElectionOrders(
         : new ElectionOrders(fenceFor, fetch, Optional.empty(), guardFor, awaitsTimeline);
   }
 
+  /** Orders {@code number} to be written, unless another one has to be. */
+  public ElectionOrders orAssigning(Optional<Long> number) {
+    return new ElectionOrders(
+        fenceFor, fetch, incarnation.or(() -> number), guardFor, awaitsTimeline);
+  }
+
   public ElectionOrders withoutFence() {
     return new ElectionOrders(Optional.empty(), fetch, incarnation, guardFor, awaitsTimeline);
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election.state;
 
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.WalSource;
@@ -104,6 +105,7 @@ public record LocalPostgres(
    * @param mayHaveMore whether the position is that of replay, with more WAL possibly on disk
    * @param fetching whether a fetch is running. The fence and the position are reported as before
    *     it until it has ended
+   * @param kept the WAL to promise instead of that of the data, which then has no position
    */
   public record Replication(
       Optional<Long> incarnation,
@@ -114,7 +116,8 @@ public record LocalPostgres(
       Optional<SyncSet> proven,
       Optional<Position> covers,
       boolean mayHaveMore,
-      boolean fetching) {
+      boolean fetching,
+      Optional<KeptWal> kept) {
     public static final Replication NONE =
         new Replication(
             Optional.empty(),
@@ -158,7 +161,8 @@ public record LocalPostgres(
           proven,
           covers,
           mayHaveMore,
-          false);
+          false,
+          Optional.empty());
     }
   }
 

@@ -146,10 +146,10 @@ public final class ReachRules {
   /**
    * Whether missing WAL has to come through the agent of {@code source}. A standby that accepts no
    * clients refuses replication connections too. A delayed one was restarted by its fence, and then
-   * streams only the WAL that it has replayed.
+   * streams only the WAL that it has replayed. One that is being rebuilt has only its kept WAL.
    */
   public static boolean fetchesThroughAgent(NodeState node, MemberStatus source) {
-    return source.state() == PgState.STARTING
+    return source.state() != PgState.RUNNING
         || source.tags().isDelayed()
         || node.dynamic().parameters().containsKey(Tags.DELAY)
         || node.dynamic().standbyCluster().filter(StandbyCluster::isDelayed).isPresent()

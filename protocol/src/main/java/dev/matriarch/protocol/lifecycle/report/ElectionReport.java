@@ -62,7 +62,8 @@ public record ElectionReport(
   private LocalPostgres local() {
     var tags = node.effectiveTags();
     var rebuilding = node.work().rebuildsData();
-    var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
+    var hasPosition = !rebuilding && !isUnfenced() && node.postgres().kept().isEmpty();
+    var position = hasPosition ? position() : Optional.<Position>empty();
     // Data with an unknown end may be ahead of the other members or behind them.
     var able =
         (instance instanceof Instance.Empty || (position.isPresent() && !instance.isDown()))
@@ -135,7 +136,8 @@ public record ElectionReport(
         waitsFor.flatMap(SyncView.Postgres::proven),
         node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty(),
         node.data() instanceof KnownData.Sampled sampled && !sampled.coversDisk(),
-        work.is(Operation.FETCH));
+        work.is(Operation.FETCH),
+        node.postgres().kept());
   }
 
   /** Whether the requested fence is in effect, or this server needs none. */

@@ -105,7 +105,7 @@ public final class RebuildRules {
         .toList();
   }
 
-  private static boolean isOtherStandby(NodeState node, NodeId member) {
+  static boolean isOtherStandby(NodeState node, NodeId member) {
     return !member.equals(node.self())
         && !node.leader().equals(Optional.of(member))
         && !node.members().witnesses().contains(member);

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.Generation;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param shuttingDownSince since when it has been shutting down on a request from outside the agent
  * @param generation the generation ID in the data directory, as last observed
  * @param ahead see {@link Observation#ahead}
+ * @param kept see {@link Observation#kept}
  */
 public record SeenPostgres(
     Optional<Observation> observed,
@@ -28,7 +30,8 @@ public record SeenPostgres(
     Optional<Duration> notStreamingSince,
     KnownData data,
     long generation,
-    Optional<String> ahead) {
+    Optional<String> ahead,
+    Optional<KeptWal> kept) {
   public static final SeenPostgres NOTHING =
       new SeenPostgres(
           Optional.empty(),
@@ -40,6 +43,7 @@ public record SeenPostgres(
           Optional.empty(),
           new KnownData.Uninspected(),
           Generation.NONE,
+          Optional.empty(),
           Optional.empty());
 
   private static final Duration FIRST_STANDBY = Duration.ofMillis(500);
@@ -110,7 +114,8 @@ public record SeenPostgres(
         silent ? notStreamingSince : since(notStreamingSince, standby && !streaming, now),
         data.after(shutDown.orElse(observation.seen())),
         observation.generation(),
-        observation.ahead());
+        observation.ahead(),
+        observation.kept());
   }
 
   private static Optional<Duration> since(Optional<Duration> before, boolean holds, Duration now) {
@@ -129,7 +134,8 @@ public record SeenPostgres(
         notStreamingSince,
         observation.map(it -> data.after(shutDown.orElse(it.seen()))).orElse(data),
         generation,
-        ahead);
+        ahead,
+        kept);
   }
 
   public SeenPostgres shutDown(Observation.Seen.Down last) {
@@ -143,7 +149,8 @@ public record SeenPostgres(
         notStreamingSince,
         data.after(last),
         generation,
-        ahead);
+        ahead,
+        kept);
   }
 
   public SeenPostgres with(KnownData known) {
@@ -157,7 +164,8 @@ public record SeenPostgres(
         notStreamingSince,
         known,
         generation,
-        ahead);
+        ahead,
+        kept);
   }
 
   /** An operation has ended, so earlier observations are out of date. */
@@ -172,7 +180,8 @@ public record SeenPostgres(
         notStreamingSince,
         data,
         generation,
-        ahead);
+        ahead,
+        kept);
   }
 
   public SeenPostgres numbered(long id) {
@@ -186,7 +195,8 @@ public record SeenPostgres(
         notStreamingSince,
         data,
         generation,
-        ahead);
+        ahead,
+        kept);
   }
 
   public SeenPostgres exited() {
@@ -200,6 +210,7 @@ public record SeenPostgres(
         notStreamingSince,
         data,
         generation,
-        ahead);
+        ahead,
+        kept);
   }
 }

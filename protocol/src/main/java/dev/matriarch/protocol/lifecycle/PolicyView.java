@@ -52,7 +52,7 @@ final class PolicyView {
         instance,
         node.lease(),
         node.readings().guardian().deadline(),
-        orders.forData(incarnation, registered).orAssigning(KeptWalRules.idToReturn(node, instance)),
+        orders.forData(incarnation, registered).orAssigning(KeptWalRules.idToAssign(node, instance)),
         node.fenceState(),
         node.walFence().upstream(),
         incarnation.isPresent()

@@ -1,17 +1,18 @@
 package dev.matriarch.protocol.lifecycle.standby;
 
+import dev.matriarch.protocol.postgres.Observation;
+import java.util.HashSet;
+import java.util.List;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import java.util.Comparator;
 import java.util.Optional;
-import java.util.TreeSet;
 
 /**
  * Decides when a rewind first copies the WAL that other standbys lack, and when that {@link
@@ -35,13 +36,18 @@ public final class KeptWalRules {
 
   /** What a rewind must copy before it changes anything. An earlier copy is not replaced. */
   public static Optional<Keep> beforeRewind(NodeState node) {
-    if (node.postgres().kept().isPresent() && !isObsolete(node)) {
+    var positions = otherStandbys(node);
+    if (positions.isEmpty() || node.postgres().kept().isPresent()) {
       return Optional.empty();
     }
+    var slowest =
+        positions.stream().allMatch(Optional::isPresent)
+            ? positions.stream().flatMap(Optional::stream).min(Comparator.naturalOrder())
+            : Optional.<Lsn>empty();
     return node.postgres()
         .incarnation()
         .filter(it -> isCounted(node, it))
-        .map(it -> new Keep(it, slowest(node)));
+        .map(it -> new Keep(it, slowest));
   }
 
   /** Whether there is a copy that no election needs. A rewind or clone begins by deleting it. */
@@ -51,20 +57,24 @@ public final class KeptWalRules {
   }
 
   /**
-   * The ID to assign to the data again, which deletes the copy. That is due once a running server
-   * has all of its WAL.
+   * The ID to write into the data directory, which deletes the copy. A running server that has all
+   * of the copy's WAL takes over its ID, even if it is a clone: it has all that this ID confirmed.
    */
-  public static Optional<Long> idToReturn(NodeState node, Instance instance) {
+  public static Optional<Long> idToAssign(NodeState node, Instance instance) {
     var position =
         switch (instance) {
           case Instance.Standby standby -> Optional.of(standby.position());
           case Instance.Primary primary -> Optional.of(primary.position());
           default -> Optional.<Position>empty();
         };
-    return node.postgres()
-        .kept()
-        .flatMap(kept -> position.filter(it -> isObsolete(node) || it.compareTo(kept.end()) >= 0))
-        .flatMap(_ -> node.postgres().incarnation());
+    var kept = node.postgres().kept();
+    if (kept.isEmpty() || position.isEmpty()) {
+      return Optional.empty();
+    }
+    if (isObsolete(node)) {
+      return node.postgres().observed().flatMap(Observation::incarnation);
+    }
+    return kept.filter(it -> position.get().compareTo(it.end()) >= 0).map(KeptWal::incarnation);
   }
 
   private static boolean isCounted(NodeState node, long incarnation) {
@@ -76,17 +86,13 @@ public final class KeptWalRules {
             .isPresent();
   }
 
-  private static Optional<Lsn> slowest(NodeState node) {
-    var members = node.members();
-    var others = new TreeSet<NodeId>(members.all().keySet());
-    others.addAll(node.record().orElseThrow().voters().stores().keySet());
-    var positions =
-        others.stream()
-            .filter(it -> RebuildRules.isOtherStandby(node, it))
-            .map(it -> members.of(it).flatMap(MemberStatus::replayed))
-            .toList();
-    return positions.contains(Optional.<Lsn>empty())
-        ? Optional.empty()
-        : positions.stream().flatMap(Optional::stream).min(Comparator.naturalOrder());
+  /** Replay is at the end of a record, unlike the received WAL, so a fetch begins no earlier. */
+  private static List<Optional<Lsn>> otherStandbys(NodeState node) {
+    var others = new HashSet<>(node.members().all().keySet());
+    node.record().ifPresent(it -> others.addAll(it.voters().stores().keySet()));
+    return others.stream()
+        .filter(it -> RebuildRules.isOtherStandby(node, it))
+        .map(it -> node.members().of(it).flatMap(MemberStatus::replayed))
+        .toList();
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.election;
 
+import java.util.Set;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.RebuildWait;
 import dev.matriarch.simulator.basis.Dice;
@@ -13,16 +14,29 @@ import java.util.function.BooleanSupplier;
 
 /**
  * A former leader returns after a failover while the other standbys are still behind. The new
- * leader is lost for good as the rewind begins, which destroys the former leader's data. The others
- * must fail over with every commit.
+ * leader is lost for good around the time of the rewind, which destroys the former leader's data.
+ * The others must fail over with every commit. If the leader stays, commits must resume.
  */
 final class RewindDrill {
   private static final long WITHIN_US = 15_000_000;
   private static final long LOOK_EVERY_US = 2_000;
   private static final long WRITES_US = 200_000;
+  private static final long REWIND_MAX_US = 700_000;
 
   /** Shorter than the scaled {@code synchronous_catchup_timeout}, at which the rewind may begin. */
   private static final long BACKLOG_US = 2_500_000;
+
+  private static final Set<Mutation> MUTATIONS =
+      Set.of(
+          Mutation.NONE, Mutation.REWOUND_WHILE_COUNTED_ON, Mutation.REWOUND_WITHOUT_KEEPING_WAL);
+
+  /** What keeps the other standbys behind. Only the slow ones catch up by themselves. */
+  private enum Others {
+    SLOW,
+    STALLED,
+    /** One is dead, and the rest are stalled. */
+    DEAD
+  }
 
   private final ElectionWorld world;
   private final Recovery recovery;
@@ -35,7 +49,7 @@ final class RewindDrill {
   }
 
   void run() {
-    if ((world.mutation != Mutation.NONE && world.mutation != Mutation.REWOUND_WHILE_COUNTED_ON)
+    if (!MUTATIONS.contains(world.mutation)
         || !world.layout.isFlat()
         || world.syncConfig.policy().isEmpty()
         || !world.syncConfig.isSynchronous()) {
@@ -49,9 +63,16 @@ final class RewindDrill {
       return;
     }
     var fast = dice.of(standbys);
-    failOver(former, standbys.stream().filter(it -> it != fast).toList());
+    var others = dice.of(List.of(Others.values()));
+    failOver(former, standbys.stream().filter(it -> it != fast).toList(), others);
+    var leader = primary().orElseThrow();
+    var behind = standbys.stream().filter(it -> it != leader).toList();
 
     former.crash(1); // ends the outage
+    if (others == Others.DEAD) {
+      await("the former leader does not return", () -> node(former).isPresent());
+      behind.getFirst().crash(4 * WITHIN_US);
+    }
     var isEarly = dice.hits(0.3);
     await(
         "the former leader does not rejoin",
@@ -59,22 +80,44 @@ final class RewindDrill {
             isRebuilding(former)
                 || (isEarly && isWaiting(former))
                 || primary().filter(it -> Recovery.follows(former, it)).isPresent());
-    if (isRebuilding(former) || isWaiting(former)) {
+    var rejoins = isRebuilding(former) || isWaiting(former);
+    if (dice.hits(0.5)) {
+      pass(dice.between(0, REWIND_MAX_US));
+    }
+    if (others != Others.SLOW && needsOneStandby() && dice.hits(0.3)) {
+      var before = world.commits.count();
+      await("commits do not resume after a rewind", () -> world.commits.count() > before);
+    }
+    standbys.forEach(it -> it.stalled = false);
+    behind.stream().filter(it -> !it.on).forEach(it -> it.crash(1));
+    if (rejoins && (others == Others.SLOW || !mayCommitAlone())) {
       loseLeader(isRebuilding(former));
     }
     recovery.awaitHealthy("the return of the lost leaders");
   }
 
-  private void failOver(ElectionHost leader, List<ElectionHost> slow) {
-    slow.forEach(it -> it.postgres.tail.delayReplay(BACKLOG_US));
+  private void failOver(ElectionHost leader, List<ElectionHost> slow, Others others) {
+    if (others == Others.SLOW) {
+      slow.forEach(it -> it.postgres.tail.delayReplay(BACKLOG_US));
+    }
     pass(WRITES_US);
     slow.forEach(it -> it.stalled = true);
     pass(WRITES_US);
     leader.postgres.write(100);
-    world.faults.note(leader, "loses power while standbys are behind");
+    world.faults.note(leader, "loses power while standbys are behind: " + others);
     leader.crash(2 * WITHIN_US);
-    slow.forEach(it -> it.stalled = false);
+    slow.forEach(it -> it.stalled = others != Others.SLOW);
     await("there is no primary without the dead leader", () -> primary().isPresent());
+  }
+
+  private boolean needsOneStandby() {
+    return world.syncConfig.policy().orElseThrow().nodeCount() == 1;
+  }
+
+  /** Outside strict mode, a leader gives up standbys that do not catch up. */
+  private boolean mayCommitAlone() {
+    return world.referee.adoptable().values().stream()
+        .anyMatch(it -> it.sync().filter(set -> set.copies() > 1).isEmpty());
   }
 
   private void loseLeader(boolean duringRewind) {

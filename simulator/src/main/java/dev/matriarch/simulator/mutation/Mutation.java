@@ -280,6 +280,11 @@ public enum Mutation {
       Shows.NOT_WELL,
       "rewind-waits",
       "a member of the synchronous set is not rewound while another standby is catching up"),
+  REWOUND_WITHOUT_KEEPING_WAL(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "rewind-keeps",
+      "a member of the synchronous set keeps the WAL that other standbys lack through a rewind"),
   NAMED_WITHOUT_A_PROOF(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,

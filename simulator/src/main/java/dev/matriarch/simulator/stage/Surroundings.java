@@ -51,7 +51,7 @@ public record Surroundings(
     if (mutation == Mutation.FULL_REPLAY_NOT_AWAITED) {
       return new Surroundings(Optional.empty(), REPLAY_MAX_US, false, false, false, false, false);
     }
-    if (mutation.needsWalFaults()) {
+    if (mutation.needsWalFaults() || mutation == Mutation.REWOUND_WITHOUT_KEEPING_WAL) {
       var quorum =
           new SyncPolicy(SyncMode.QUORUM, true, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
       return new Surroundings(Optional.of(quorum), 0, false, false, false, false, false);

@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.lifecycle.health.ReachRules;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -68,8 +69,18 @@ final class Fencing {
             .filter(it -> ReachRules.fetchesThroughAgent(supervisor.node(), it))
             .isPresent()
         && from.agent().isUp()
-        && world.linked(from.id, host.id)
-        && postgres.wal.orElseThrow().isPrefixOf(from.postgres.wal.orElseThrow());
+        && world.linked(from.id, host.id);
+  }
+
+  private Optional<Wal> offeredBy(Host from) {
+    var own = postgres.wal.orElseThrow();
+    var copies = canCopyFrom(from);
+    if (copies && from.postgres.kept.observed().isPresent()) {
+      return from.postgres.kept.servedTo(own);
+    }
+    return from.postgres.wal.filter(it ->
+        from.postgres.phase == Postgres.Phase.STANDBY
+            && (postgres.replication.canStreamFrom(from) || (copies && own.isPrefixOf(it))));
   }
 
   /** By streaming from another fenced standby, as long as the election orders it. */
@@ -89,16 +100,15 @@ final class Fencing {
     current.after(
         200_000,
         () -> {
-          var fetches =
+          var isWanted =
               supervisor.node().orders().fetch().equals(Optional.of(fetch))
-                  && postgres.phase == Postgres.Phase.STANDBY
-                  && from.postgres.phase == Postgres.Phase.STANDBY
-                  && (postgres.replication.canStreamFrom(from) || canCopyFrom(from));
-          if (fetches) {
+                  && postgres.phase == Postgres.Phase.STANDBY;
+          var fetched = isWanted ? offeredBy(from) : Optional.<Wal>empty();
+          if (fetched.isPresent()) {
             world.marks.reached(Mark.FETCHED);
-            postgres.wal = from.postgres.wal;
+            postgres.wal = fetched;
           }
-          measured(fetches);
+          measured(fetched.isPresent());
         });
   }
 }

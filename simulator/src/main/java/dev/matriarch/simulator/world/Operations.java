@@ -135,7 +135,7 @@ final class Operations {
           current.after(100_000, () -> current.end(postgres.recoverCrash()));
       case Decision.CompareWal(var leader, _) ->
           current.after(20_000, () -> rejoining.judge(world.server(leader), node));
-      case Decision.Rewind(var leader, _) -> rejoining.copy(world.server(leader), node);
+      case Decision.Rewind(var leader, _) -> rejoining.rewind(world.server(leader), node);
       case Decision.Clone(var leader, _, _, _) -> {
         postgres
             .wal
@@ -144,12 +144,14 @@ final class Operations {
                 host.siblings.put(
                     SiblingDirectories.REPLACED, new SiblingDirectories.Directory(it, false)));
         postgres.wiped();
+        postgres.kept.deleteIfObsolete(node);
         rejoining.copy(world.server(leader), node);
       }
       case Decision.AssignDataId(var id, _) ->
           current.after(
               3_000,
               () -> {
+                postgres.kept.delete();
                 postgres.numbered(id);
                 current.end(true, new OperationResult.Learned.DataIdAssigned(id));
               });

@@ -30,6 +30,7 @@ public final class Postgres {
 
   public final Replication replication;
   public final WalTail tail;
+  public final WalKeeping kept;
   public final ServerFaults faults = new ServerFaults();
   public Phase phase = Phase.NONE;
   public Optional<Wal> wal = Optional.empty();
@@ -83,6 +84,7 @@ public final class Postgres {
     world = host.world;
     replication = new Replication(host, this);
     tail = new WalTail(host, this);
+    kept = new WalKeeping(host);
   }
 
   /** Changes with each start, stop and promotion. */

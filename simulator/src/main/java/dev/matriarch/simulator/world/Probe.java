@@ -65,7 +65,8 @@ final class Probe {
             postgres.faults.smartShutdown,
             postgres.wal.map(_ -> postgres.replication.incarnation),
             generation(),
-            postgres.ahead);
+            postgres.ahead,
+            postgres.kept.observed());
     host.agent()
         .later(
             world.delayUs(5_000, 0.02, 200_000),

@@ -1,5 +1,7 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.sync.IncarnationName;
+import dev.matriarch.protocol.lifecycle.standby.KeptWalRules;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -58,7 +60,9 @@ final class Rejoining {
       postgres.replication.restoreOnly(limit);
     } else if (world.mutation != Mutation.CHILD_STAYS_WITH_ITS_PARENT
         || parent.filter(it -> !it.on && postgres.replication.follows(it)).isEmpty()) {
-      postgres.replication.follow(world.host(upstream), name, limit);
+      var confirms = postgres.kept.observed().isEmpty();
+      postgres.replication.follow(
+          world.host(upstream), confirms ? name : IncarnationName.unconfirming(host.id), limit);
     }
   }
 
@@ -130,6 +134,18 @@ final class Rejoining {
             rejoin, new OperationResult.Against(leader.id, node.term()), Optional.empty()));
   }
 
+  /** The copy ends at the fork, so it needs the leader's history. */
+  void rewind(Host leader, NodeState node) {
+    postgres.kept.deleteIfObsolete(node);
+    var order = KeptWalRules.beforeRewind(node);
+    if (order.isPresent() && !isReachable(leader, node)) {
+      current.after(20_000, () -> current.end(false));
+      return;
+    }
+    order.ifPresent(it -> postgres.kept.keep(it, leader.postgres.wal.orElseThrow()));
+    copy(leader, node);
+  }
+
   /** A rewind or a clone, which fails if its source stops or cannot be reached. */
   void copy(Host leader, NodeState node) {
     var run = leader.postgres.run();
@@ -176,9 +192,10 @@ final class Rejoining {
         });
   }
 
-  /** Half a rewind leaves no data. If the cluster needs that data, the rewind had not begun. */
+  /** Half a rewind leaves no data. If needed WAL was not kept, the rewind had not begun. */
   void interruptCopy() {
-    if (postgres.phase == Postgres.Phase.STOPPED && world.canSpareData(host)) {
+    if (postgres.phase == Postgres.Phase.STOPPED
+        && (postgres.kept.observed().isPresent() || world.canSpareData(host))) {
       postgres.wiped();
     }
     current.end(false);

@@ -77,6 +77,7 @@ final class ScenarioExpectations {
             new Kind("no commits", _ -> noCommits()),
             new Kind("NODE has all commits", it -> () -> lost(host(it))),
             new Kind("NODE lacks commits", it -> () -> lacks(host(it))),
+            new Kind("NODE keeps wal", it -> () -> keepsWal(host(it))),
             new Kind("nothing lost", _ -> this::nothingLost),
             new Kind("remembered wal at NODE", it -> () -> remembered(host(it), true)),
             new Kind("no remembered wal at NODE", it -> () -> remembered(host(it), false)),
@@ -307,6 +308,10 @@ final class ScenarioExpectations {
 
   private Optional<String> lacks(ElectionHost host) {
     return lost(host).isPresent() ? Optional.empty() : Optional.of(host.id + " has all");
+  }
+
+  private static Optional<String> keepsWal(ElectionHost host) {
+    return Optional.of(host.id + " keeps none").filter(_ -> host.postgres.kept.observed().isEmpty());
   }
 
   private Optional<String> nothingLost() {

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election;
 
+import dev.matriarch.protocol.postgres.KeptWal;
 import static dev.matriarch.protocol.election.Bench.A;
 import static dev.matriarch.protocol.election.Bench.B;
 import static dev.matriarch.protocol.election.Bench.C;
@@ -108,6 +109,45 @@ class FenceRulesTest {
     voter.hears(prepare(ballot(6, C)));
     assertThat(voter.sent(C, ElectionMessage.Promise.class)).hasSize(1);
     assertThat(voter.orders().fenceFor()).contains(ballot(6, C));
+  }
+
+  /** The data may be on the lost leader's timeline, so the position proves nothing about it. */
+  @Test
+  void keptWalIsPromisedAsInexactAlthoughMoreWasReported() {
+    voter.hears(prepare(ballot(6, B))).reports(held(100, Optional.of(ballot(6, B))));
+    voter.hears(prepare(ballot(7, C))).reports(keeping(new KeptWal(1, at(3, 80)), ballot(7, C)));
+    assertThat(voter.sent(C, ElectionMessage.Promise.class))
+        .singleElement()
+        .satisfies(it -> {
+          assertThat(it.position()).contains(at(3, 80));
+          assertThat(it.incarnation().number()).isEqualTo(1);
+          assertThat(it.fenced()).isTrue();
+          assertThat(it.exact()).isFalse();
+        });
+  }
+
+  @Test
+  void keptWalOfAnotherIncarnationIsNotPromised() {
+    voter.hears(prepare(ballot(6, C))).reports(keeping(new KeptWal(2, at(3, 80)), ballot(6, C)));
+    assertThat(voter.sent(C, ElectionMessage.Promise.class))
+        .singleElement()
+        .satisfies(it -> assertThat(it.position()).isEmpty());
+  }
+
+  private static LocalPostgres keeping(KeptWal wal, Ballot fencedFor) {
+    return Bench.with(
+        Bench.local(Optional.empty(), Optional.empty()),
+        new LocalPostgres.Replication(
+            Optional.empty(),
+            Optional.of(fencedFor),
+            Optional.empty(),
+            false,
+            Set.of(),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            false,
+            Optional.of(wal)));
   }
 
   @Test

@@ -552,7 +552,7 @@ class WireMessageTest {
                 Optional.of(
                     new Access(
                         Set.of(new NodeId("node-b")), Set.of(new NodeId("node-c")), true, true)),
-                Optional.of("new connections fail: could not access file"))),
+                Optional.of("new connections fail: could not access file"), Optional.empty())),
         Optional.of("no commit has succeeded for 10 s: a commit does not return"),
         Optional.of(B),
         Optional.of(new EarlyFollowers(B, Set.of(A))),

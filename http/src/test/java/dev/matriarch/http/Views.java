@@ -576,6 +576,6 @@ public final class Views {
         Optional.empty(),
         Optional.empty(),
         Optional.of(access),
-        Optional.empty());
+        Optional.empty(), Optional.empty());
   }
 }

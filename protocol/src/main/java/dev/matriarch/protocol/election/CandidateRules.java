@@ -174,6 +174,7 @@ final class CandidateRules {
   }
 
   static void onPromise(Transition turn, ElectionMessage.Promise promise) {
+    ConfirmedRules.remember(turn, promise.confirmed());
     if (RoundRules.open(turn, promise.ballot()).orElse(null)
         instanceof ElectionRole.Preparing preparing) {
       var promises = new HashMap<>(preparing.promises());

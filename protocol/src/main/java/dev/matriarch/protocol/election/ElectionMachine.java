@@ -232,7 +232,8 @@ public record ElectionMachine(
         Duration.ZERO,
         Optional.of(state.voter().store()),
         Map.of(),
-        state.local().releases());
+        state.local().releases(),
+        lease instanceof LeaseView.Theirs ? Optional.empty() : state.leaderContact().confirmed());
   }
 
   private Optional<Departure> departure(ElectionState state, Duration now) {

@@ -73,6 +73,9 @@ final class FirstRecord {
     var sync = skipsComparison ? Optional.<SyncSet>empty() : adopted.sync();
     if (sync.isPresent()) {
       var obstacle = SynchronousWinRules.obstacle(turn, adopted, sync.get(), promises);
+      if (obstacle.isEmpty() && !isIncumbent) {
+        obstacle = ConfirmedRules.obstacle(turn, adopted, promises);
+      }
       if (obstacle.isPresent()) {
         // An incumbent wrote all WAL that its standbys have. If it seems to be behind, its own
         // position is stale, and it waits for the next observation.

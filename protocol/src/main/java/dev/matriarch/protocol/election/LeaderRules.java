@@ -123,7 +123,8 @@ final class LeaderRules {
             leading.nextNumber(),
             ttlMs,
             position(chosen, turn.local),
-            turn.local.primaryOn().isPresent()));
+            turn.local.primaryOn().isPresent(),
+            ConfirmedRules.forHeartbeat(turn, chosen)));
     return new ElectionRole.Leading(
         leading.chosen(),
         leading.lease(),

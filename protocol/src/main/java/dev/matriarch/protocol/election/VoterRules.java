@@ -248,6 +248,7 @@ final class VoterRules {
       refuseLeader(turn, ballot);
       return;
     }
+    ConfirmedRules.remember(turn, heartbeat.confirmed());
     // Grant only what the stored record covers: after a restart, the quiet period is derived from
     // the stored leader and ttl. Otherwise the version in the reply makes the leader send its
     // record.
@@ -392,7 +393,8 @@ final class VoterRules {
             FenceRules.hasNoOtherWalSource(turn, ballot),
             IncarnationRules.mayHaveLostRecord(turn),
             BootstrapRules.isUnmeasured(turn.local.hasData(), turn.position()),
-            turn.voter.fenced() && FenceRules.isFencedFor(turn, ballot)));
+            turn.voter.fenced() && FenceRules.isFencedFor(turn, ballot),
+            turn.leaderContact.confirmed()));
   }
 
   /**

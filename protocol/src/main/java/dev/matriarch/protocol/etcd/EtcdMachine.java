@@ -173,7 +173,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
         Duration.ZERO,
         Optional.empty(),
         Map.of(),
-        state.local().releases());
+        state.local().releases(), Optional.empty());
   }
 
   /**

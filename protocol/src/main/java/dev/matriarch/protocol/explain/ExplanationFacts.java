@@ -4,12 +4,14 @@ import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.etcd.EtcdReport;
@@ -110,7 +112,28 @@ record ExplanationFacts(
         .flatMap(it ->
             tooFewVotes(it.voters())
                 .or(() -> it.outgoing().flatMap(this::tooFewPreviousVotes))
-                .or(() -> it.sync().flatMap(this::tooFewCopies)));
+                .or(() -> it.sync().flatMap(this::tooFewCopies))
+                .or(this::missingWal));
+  }
+
+  /** The leader's word, or without a leader that of any member. */
+  private Optional<String> missingWal() {
+    var left = view.members().values().stream().filter(it -> isLeft(it.node())).toList();
+    return leader.map(it -> status(it).stream()).orElseGet(left::stream)
+        .flatMap(it -> it.ability().flatMap(Ability::confirmed).stream())
+        .max(Comparator.naturalOrder())
+        .filter(confirmed -> left.stream().noneMatch(it -> reaches(it, confirmed)))
+        .map(it ->
+            "commits were confirmed up to %s on timeline %d, and no %s is known to have them"
+                .formatted(it.lsn(), it.timeline(), leader.isEmpty() ? "reachable member" : "standby"));
+  }
+
+  private static boolean reaches(MemberStatus member, Position position) {
+    return member
+        .timeline()
+        .flatMap(timeline -> member.newest().map(it -> new Position(timeline, it)))
+        .filter(it -> it.compareTo(position) >= 0)
+        .isPresent();
   }
 
   /** The reachable voters other than the leader. */

@@ -1,6 +1,8 @@
 package dev.matriarch.protocol.status;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.OrderedCopy;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.StoreId;
 import java.util.Optional;
 import java.util.Set;
@@ -18,6 +20,8 @@ import java.util.Set;
  * @param store the ID of its voter state file
  * @param configVersion which keys of the dynamic configuration its agent understands
  * @param outage why clients cannot use its server
+ * @param confirmed the WAL that a new leader needs because synchronous standbys have confirmed it.
+ *     Empty on a follower, and on a leader to which a connected standby confirms it
  */
 public record Ability(
     Set<Hindrance> hindrances,
@@ -28,7 +32,8 @@ public record Ability(
     Optional<StoreId> store,
     Optional<Integer> configVersion,
     Optional<Access> access,
-    Optional<String> outage) {
+    Optional<String> outage,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Position> confirmed) {
   public static final Ability FREE = new Ability(Set.of(), Optional.empty(), true);
 
   public Ability {
@@ -52,6 +57,7 @@ public record Ability(
         duties,
         store,
         configVersion,
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
   }

@@ -236,6 +236,6 @@ class RankingTest {
             Optional.empty(),
             Optional.empty(),
             access,
-            outage));
+            outage, Optional.empty()));
   }
 }

@@ -60,7 +60,7 @@ class ForceRulesTest {
             Optional.empty(),
             Optional.empty(),
             false,
-            true);
+            true, Optional.empty());
     node.reports(Bench.with(Bench.standby(100), fetching)).ticksAfter(10_000);
     assertThat(node.orders().fetch()).as("ended, to measure it").isEmpty();
 

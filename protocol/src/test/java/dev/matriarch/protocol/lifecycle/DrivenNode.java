@@ -214,7 +214,7 @@ public final class DrivenNode {
                     Duration.ZERO,
                     Optional.empty(),
                     Map.of(),
-                    state.requests().releases() - unprocessedReleases)
+                    state.requests().releases() - unprocessedReleases, Optional.empty())
                 .with(fenced)));
   }
 

@@ -138,6 +138,7 @@ public final class ElectionWorld extends World<ElectionHost> {
       upgrades.drill(new Recovery(this));
     }
     walFaults.drill(new Recovery(this));
+    new SnapshotDrill(this).run();
     new RewindDrill(this).run();
   }
 

@@ -98,7 +98,8 @@ public final class MutantRules {
         it.saveTime(),
         it.store(),
         it.fencedAt(),
-        it.releases());
+        it.releases(),
+        it.confirmed());
   }
 
   public ElectionStep step(ElectionState state, ElectionInput input) {

@@ -245,6 +245,16 @@ public enum Mutation {
       Shows.VIOLATION,
       "newest-wal",
       "a winner has all WAL that the fenced members have"),
+  CONFIRMED_WAL_FORGOTTEN(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "confirmed-wal",
+      "a winner has the WAL that a standby confirmed before it was reverted to a snapshot"),
+  PARTIAL_RECORD_CONFIRMED(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "confirmed-record",
+      "the confirmed position that voters remember is the end of a complete record"),
   BETTER_WAL_NOT_FETCHED(
       Needs.SYNCHRONOUS,
       Shows.NOT_WELL,

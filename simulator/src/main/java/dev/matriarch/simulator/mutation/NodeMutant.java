@@ -26,6 +26,9 @@ public final class NodeMutant {
     if (mutation == Mutation.UNUSABLE_STANDBY_CAMPAIGNS) {
       return despiteOutage(node, local);
     }
+    if (mutation == Mutation.CONFIRMED_WAL_FORGOTTEN && local.primaryOn().isPresent()) {
+      return with(local, local.primaryOn(), local.replication().fencedFor());
+    }
     if (mutation == Mutation.UNFENCED_PROMISE_COUNTS
         && node.readings().tags().isPassive()
         && node.postgres().standby().isPresent()) {

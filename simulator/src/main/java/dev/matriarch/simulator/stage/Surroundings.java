@@ -70,6 +70,8 @@ public record Surroundings(
       return new Surroundings(Optional.empty(), 0, false, false, false, false, true);
     }
     if (mutation == Mutation.SECOND_SITE_OPTIONAL
+        || mutation == Mutation.CONFIRMED_WAL_FORGOTTEN
+        || mutation == Mutation.PARTIAL_RECORD_CONFIRMED
         || mutation == Mutation.SLOW_STANDBY_GIVEN_UP
         || mutation == Mutation.REWOUND_WHILE_COUNTED_ON
         || mutation == Mutation.FIRST_LEADER_ALONE

@@ -46,7 +46,7 @@ public abstract class Host {
   public boolean commitsHang;
 
   /** No client writes to its primary. */
-  boolean hasIdleClients;
+  public boolean hasIdleClients;
 
   final World<?> world;
 

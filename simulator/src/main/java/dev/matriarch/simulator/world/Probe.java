@@ -26,6 +26,8 @@ import java.util.TreeMap;
 
 /** What a simulated agent sees of its PostgreSQL. */
 final class Probe {
+  private static final long PAGE_BYTES = 1024;
+
 
   private final Host host;
   private final World<?> world;
@@ -210,9 +212,14 @@ final class Probe {
 
   private InstanceStatus.WalSender sender(String name, Incarnation identity, long walEnd) {
     var confirmed = postgres.replication.confirmedBy(identity);
-    var flushed = Optional.of(new Lsn(confirmed));
+    // The first part of a large record ends with a page.
+    var isCut = confirmed == walEnd && world.host(identity.node()).postgres.tail.partialBytes() > 0;
+    var flushed = Optional.of(new Lsn(isCut ? (confirmed / PAGE_BYTES + 1) * PAGE_BYTES : confirmed));
     // A standby that has skipped the fork's segment flushes later ones, but cannot replay them.
-    var replayed = Optional.of(new Lsn(Math.min(confirmed, walEnd)));
+    var replayed =
+        isCut && world.mutation == Mutation.PARTIAL_RECORD_CONFIRMED
+            ? flushed
+            : Optional.of(new Lsn(Math.min(confirmed, walEnd)));
     return new InstanceStatus.WalSender(
         "", name, Optional.empty(), "streaming", "", 0, flushed, flushed, flushed, replayed);
   }

@@ -92,7 +92,7 @@ class FetchTest {
             Optional.empty(),
             Optional.empty(),
             false,
-            fetching));
+            fetching, Optional.empty()));
   }
 
   private void force(boolean fetches) {

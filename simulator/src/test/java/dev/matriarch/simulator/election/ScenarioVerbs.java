@@ -6,8 +6,11 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.RecordChange;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -30,6 +33,7 @@ final class ScenarioVerbs {
 
   private final ElectionWorld world;
   private final List<Verb> verbs;
+  private final Map<NodeId, Snapshot> snapshots = new HashMap<>();
 
   ScenarioVerbs(ElectionWorld world) {
     this.world = world;
@@ -42,6 +46,8 @@ final class ScenarioVerbs {
             new Verb("pause NODE for TIME", it -> host(it).agent.pause(time(it, 2))),
             new Verb("kill postgres NODE", it -> host(it).postgres.died()),
             new Verb("wipe data NODE", it -> host(it).postgres.wiped()),
+            new Verb("snapshot NODE", it -> snapshots.put(host(it).id, Snapshot.of(host(it)))),
+            new Verb("revert NODE", it -> Objects.requireNonNull(snapshots.get(host(it).id)).restore(STORE_EXCHANGE_US)),
             new Verb("lose store NODE", it -> exchange(host(it), host(it)::loseStore)),
             new Verb("find store NODE", it -> exchange(host(it), host(it)::findStore)),
             new Verb("write BYTES at NODE", it -> host(it, 2).postgres.write(number(it, 1))),

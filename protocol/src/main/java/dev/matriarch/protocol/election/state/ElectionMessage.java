@@ -45,6 +45,7 @@ public sealed interface ElectionMessage {
    * @param ttlMs the requested lease in milliseconds, or {@link #NO_LEASE}
    * @param position the end of the leader's WAL, if its PostgreSQL is running
    * @param primary whether its PostgreSQL is running as a primary
+   * @param confirmed the highest that the leader knows of; empty from release 0.6.0 and earlier
    */
   record Beat(
       NodeId from,
@@ -52,10 +53,16 @@ public sealed interface ElectionMessage {
       long number,
       long ttlMs,
       Optional<Position> position,
-      boolean primary)
+      boolean primary,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Confirmed> confirmed)
       implements ElectionMessage {
     /** As {@code ttlMs}: requests only a reply. Voters treat the leader as silent. */
     public static final long NO_LEASE = 0;
+
+    /** Without a confirmed position. */
+    public Beat(NodeId from, Version version, long number, long ttlMs, Optional<Position> position, boolean primary) {
+      this(from, version, number, ttlMs, position, primary, Optional.empty());
+    }
   }
 
   /**
@@ -158,6 +165,7 @@ public sealed interface ElectionMessage {
    * @param unmeasured whether it may have data, but has no position to report
    * @param exact whether the position was measured behind a fence, and is the end of the last
    *     complete record, from which the voter will follow; false from release 0.4.0 and earlier
+   * @param confirmed the highest that the voter has heard of; empty from release 0.6.0 and earlier
    */
   record Promise(
       NodeId from,
@@ -170,7 +178,8 @@ public sealed interface ElectionMessage {
       boolean fenced,
       boolean forgetful,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean unmeasured,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean exact)
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean exact,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Confirmed> confirmed)
       implements ElectionMessage {
     /** With a position that proves nothing about the voter's later confirmations. */
     public Promise(
@@ -195,7 +204,8 @@ public sealed interface ElectionMessage {
           fenced,
           forgetful,
           unmeasured,
-          false);
+          false,
+          Optional.empty());
     }
 
     /** From a voter that has not lost a record. */

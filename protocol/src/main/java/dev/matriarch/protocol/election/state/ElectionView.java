@@ -32,6 +32,7 @@ import java.util.Set;
  * @param fencedAt on a leader, where the WAL of its voters ended; see {@link FencedVoters}
  * @param releases {@link LocalPostgres#releases} as last reported to the election, which has
  *     therefore processed that many requests
+ * @param confirmed the highest that this node has heard of; empty while it follows a leader
  */
 public record ElectionView(
     LeaseView lease,
@@ -48,7 +49,8 @@ public record ElectionView(
     Duration saveTime,
     Optional<StoreId> store,
     Map<Incarnation, Position> fencedAt,
-    int releases) {
+    int releases,
+    Optional<Confirmed> confirmed) {
   private static final Duration SLOW_SAVE = Duration.ofSeconds(1);
 
   public ElectionView {
@@ -79,7 +81,8 @@ public record ElectionView(
         Duration.ZERO,
         Optional.empty(),
         Map.of(),
-        0);
+        0,
+        Optional.empty());
   }
 
   public ElectionView withAddressUntil(Optional<Duration> until) {
@@ -98,7 +101,8 @@ public record ElectionView(
         saveTime,
         store,
         fencedAt,
-        releases);
+        releases,
+        confirmed);
   }
 
   public ElectionView withSaveTime(Duration time) {
@@ -117,7 +121,8 @@ public record ElectionView(
         time,
         store,
         fencedAt,
-        releases);
+        releases,
+        confirmed);
   }
 
   public ElectionView with(FencedVoters voters) {
@@ -137,7 +142,8 @@ public record ElectionView(
         saveTime,
         store,
         isWon ? voters.positions() : Map.of(),
-        releases);
+        releases,
+        confirmed);
   }
 
   /** A warning about a slow save, to be prefixed with the member's name. */
@@ -166,7 +172,8 @@ public record ElectionView(
         saveTime,
         store,
         fencedAt,
-        releases);
+        releases,
+        confirmed);
   }
 
   /**

@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param releaseReason the reason for the release; empty if unknown
  * @param leaderPosition the last WAL position that a leader reported
  * @param hasYielded whether this node has yielded to a better candidate since the last contact
+ * @param confirmed the highest that any leader has reported, to this node or to one of its voters
  */
 public record LeaderContact(
     Duration lastAt,
@@ -23,20 +24,21 @@ public record LeaderContact(
     Optional<Succession> succession,
     Optional<String> releaseReason,
     Optional<Position> leaderPosition,
-    boolean hasYielded) {
+    boolean hasYielded,
+    Optional<Confirmed> confirmed) {
 
   private static final int FADE = 64;
   private static final Duration NOTHING_HEARD = Duration.ofNanos(-1);
 
   public static LeaderContact since(Duration now) {
     return new LeaderContact(
-        now, NOTHING_HEARD, false, Optional.empty(), Optional.empty(), Optional.empty(), false);
+        now, NOTHING_HEARD, false, Optional.empty(), Optional.empty(), Optional.empty(), false, Optional.empty());
   }
 
   /** A leadership has begun; the silence before it says nothing about the link. */
   public LeaderContact withNewLeader(Duration now) {
     return new LeaderContact(
-        now, widestGap, false, Optional.empty(), Optional.empty(), leaderPosition, false);
+        now, widestGap, false, Optional.empty(), Optional.empty(), leaderPosition, false, confirmed);
   }
 
   public LeaderContact heard(Duration now, Optional<Position> position, Duration suspicion) {
@@ -51,17 +53,17 @@ public record LeaderContact(
         Optional.empty(),
         Optional.empty(),
         position.or(() -> leaderPosition),
-        false);
+        false, confirmed);
   }
 
   public LeaderContact releasedBy(Optional<Succession> word) {
     return new LeaderContact(
-        lastAt, widestGap, true, word, releaseReason, leaderPosition, hasYielded);
+        lastAt, widestGap, true, word, releaseReason, leaderPosition, hasYielded, confirmed);
   }
 
   public LeaderContact withReleaseReason(Optional<String> cause) {
     return new LeaderContact(
-        lastAt, widestGap, released, succession, cause, leaderPosition, hasYielded);
+        lastAt, widestGap, released, succession, cause, leaderPosition, hasYielded, confirmed);
   }
 
   /** Records the end of WAL from a lease release, if the leader knew it. */
@@ -73,7 +75,13 @@ public record LeaderContact(
         succession,
         releaseReason,
         end.or(() -> leaderPosition),
-        hasYielded);
+        hasYielded, confirmed);
+  }
+
+  /** Keeps the higher of the two positions. */
+  public LeaderContact withConfirmed(Optional<Confirmed> heard) {
+    return new LeaderContact(
+        lastAt, widestGap, released, succession, releaseReason, leaderPosition, hasYielded, Confirmed.higher(confirmed, heard));
   }
 
   /** Appends the reason for the release to {@code what}, for the history. */
@@ -83,7 +91,7 @@ public record LeaderContact(
 
   public LeaderContact yielded() {
     return new LeaderContact(
-        lastAt, widestGap, released, succession, releaseReason, leaderPosition, true);
+        lastAt, widestGap, released, succession, releaseReason, leaderPosition, true, confirmed);
   }
 
   /**

@@ -104,6 +104,8 @@ public record LocalPostgres(
    * @param mayHaveMore whether the position is that of replay, with more WAL possibly on disk
    * @param fetching whether a fetch is running. The fence and the position are reported as before
    *     it until it has ended
+   * @param confirmed on a primary, the end of the last complete record that as many standbys have
+   *     as a commit waits for
    */
   public record Replication(
       Optional<Long> incarnation,
@@ -114,7 +116,8 @@ public record LocalPostgres(
       Optional<SyncSet> proven,
       Optional<Position> covers,
       boolean mayHaveMore,
-      boolean fetching) {
+      boolean fetching,
+      Optional<Position> confirmed) {
     public static final Replication NONE =
         new Replication(
             Optional.empty(),
@@ -158,7 +161,8 @@ public record LocalPostgres(
           proven,
           covers,
           mayHaveMore,
-          false);
+          false,
+          Optional.empty());
     }
   }
 

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.lifecycle.state.server.KnownData;
+import dev.matriarch.protocol.lifecycle.sync.ProofRules;
 import dev.matriarch.protocol.lifecycle.turn.NodeInvariants;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.Position;
@@ -16,6 +17,7 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.ConfirmedWal;
 import dev.matriarch.protocol.sync.SyncView;
 import java.time.Duration;
 import java.util.HashSet;
@@ -135,7 +137,18 @@ public record ElectionReport(
         waitsFor.flatMap(SyncView.Postgres::proven),
         node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty(),
         node.data() instanceof KnownData.Sampled sampled && !sampled.coversDisk(),
-        work.is(Operation.FETCH));
+        work.is(Operation.FETCH),
+        waitsFor.flatMap(it -> it.requested().waitsFor()).flatMap(this::confirmed));
+  }
+
+  /** A standby that has not passed the fork would report its WAL on the parent timeline. */
+  private Optional<Position> confirmed(SyncSet waitsFor) {
+    return node.postgres()
+        .status()
+        .flatMap(it -> ConfirmedWal.of(waitsFor, it.walSenders()))
+        .filter(it -> ProofRules.isBeyondFork(node, it))
+        .flatMap(end -> node.postgres().primary().map(it -> new Position(it.timeline(), end)))
+        .filter(it -> it.timeline() == node.timeline());
   }
 
   /** Whether the requested fence is in effect, or this server needs none. */

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.report;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
+import dev.matriarch.protocol.election.state.Confirmed;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.formation.FormationView;
@@ -24,6 +25,7 @@ import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
@@ -232,7 +234,25 @@ public final class MemberReport {
         node.election().view().store(),
         Optional.of(DynamicSettings.VERSION),
         LoginRules.access(node, now),
-        node.yielding().outage());
+        node.yielding().outage(),
+        confirmed(node));
+  }
+
+  /** The standbys' own reports are older than the leader's, and would always seem to lack WAL. */
+  private static Optional<Position> confirmed(NodeState node) {
+    var senders = node.postgres().status().map(InstanceStatus::walSenders);
+    return node.election()
+        .view()
+        .confirmed()
+        .filter(it -> node.record().filter(it::isRequiredBy).isPresent())
+        .map(Confirmed::position)
+        .filter(it -> !node.holdsLease() || senders.filter(all -> noneHas(all, it)).isPresent());
+  }
+
+  private static boolean noneHas(List<InstanceStatus.WalSender> senders, Position position) {
+    return senders.stream()
+        .flatMap(it -> it.flushed().stream())
+        .allMatch(it -> it.compareTo(position.lsn()) < 0);
   }
 
   /** Why the server is down, or why the standby does not stream. */

@@ -105,6 +105,13 @@ final class ForcedLoss {
     if (!losses.isEmpty()) {
       notes.add("WAL that was not fetched is lost: " + String.join(", ", losses));
     }
+    winner
+        .election()
+        .view()
+        .confirmed()
+        .filter(it -> it.isOfData(record) && it.position().compareTo(end.get()) > 0)
+        .map(it -> "confirmed commits are lost: the WAL ends at %s, but a synchronous standby had confirmed %s".formatted(end.get().lsn(), it.position().lsn()))
+        .ifPresent(notes::add);
     if (!unknown.isEmpty()) {
       notes.add(
           "WAL may be lost on members whose position is unknown: " + String.join(", ", unknown));

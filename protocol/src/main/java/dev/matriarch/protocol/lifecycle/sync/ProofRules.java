@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.sync;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress.Proofs;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
@@ -24,7 +25,7 @@ import java.util.Set;
  * c connects it reports 600, which would confirm all commits of timeline 8 up to there. So c is
  * named only after a rewind, once its replay advances on timeline 8.
  */
-final class ProofRules {
+public final class ProofRules {
   private ProofRules() {}
 
   /** Collects the proofs for the timeline that this node leads. */
@@ -58,6 +59,14 @@ final class ProofRules {
   /** No WAL can have diverged from a timeline without a parent. */
   private static boolean isFirstTimeline(NodeState node) {
     return node.timeline() == 1;
+  }
+
+  /** Whether this position is known to be on the timeline that this node leads. */
+  public static boolean isBeyondFork(NodeState node, Lsn position) {
+    var proofs = node.sync().proofs();
+    return isFirstTimeline(node)
+        || (proofs.timeline() == node.timeline()
+            && proofs.replay().filter(it -> position.compareTo(it.onTimeline()) >= 0).isPresent());
   }
 
   private static Set<Incarnation> streaming(Optional<ReplayProof> replay) {

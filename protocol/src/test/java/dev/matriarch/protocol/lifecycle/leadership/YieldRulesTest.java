@@ -192,7 +192,7 @@ class YieldRulesTest {
             Duration.ZERO,
             Optional.empty(),
             Map.of(),
-            0);
+            0, Optional.empty());
     node.take(new NodeInput.Leadership(node.now, view));
     return node.state.yielding().headStartEnd().orElseThrow().minus(node.now);
   }

@@ -150,7 +150,7 @@ class ProofRulesTest {
             true,
             false,
             false,
-            exact);
+            exact, Optional.empty());
     var winner = new DrivenNode();
     uses(winner, ONLY_C);
     winner.fenced =

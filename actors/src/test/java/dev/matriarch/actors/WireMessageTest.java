@@ -13,6 +13,7 @@ import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.election.state.Candidacy;
+import dev.matriarch.protocol.election.state.Confirmed;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Endpoint;
@@ -96,6 +97,7 @@ class WireMessageTest {
   private static final Ballot BALLOT = new Ballot(7, A, STORE);
   private static final Version VERSION = new Version(BALLOT, 3);
   private static final Position POSITION = new Position(4, Lsn.parse("AB/12345678"));
+  private static final Optional<Confirmed> CONFIRMED = Optional.of(new Confirmed(7, POSITION));
 
   private static ActorTestKit kit;
   private static Serialization serialization;
@@ -396,7 +398,7 @@ class WireMessageTest {
   @Test
   void aHeartbeatIsSmall() {
     var beat =
-        new ElectionMessage.Beat(A, VERSION, Long.MAX_VALUE, 30_000, Optional.of(POSITION), true);
+        new ElectionMessage.Beat(A, VERSION, Long.MAX_VALUE, 30_000, Optional.of(POSITION), true, CONFIRMED);
     assertThat(bytes(new Election.Deliver(beat)).length).isLessThan(512);
   }
 
@@ -406,6 +408,8 @@ class WireMessageTest {
     var incarnation = new Incarnation(A, Long.MIN_VALUE);
     return List.of(
         new ElectionMessage.Beat(A, VERSION, 1, 5_000, Optional.of(POSITION), true),
+        new ElectionMessage.Beat(A, VERSION, 1, 5_000, Optional.of(POSITION), true, CONFIRMED),
+        new ElectionMessage.Promise(B, STORE, BALLOT, incarnation, Optional.empty(), Optional.empty(), true, true, false, false, false, CONFIRMED),
         new ElectionMessage.Beat(A, Version.NONE, 1, 5_000, Optional.empty(), true),
         new ElectionMessage.Granted(B, STORE, BALLOT, 1, VERSION, true),
         new ElectionMessage.PreVote(B, 2, 9),

@@ -16,10 +16,15 @@ import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.process.IdleReplay;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.sql.StatusQuery;
+import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.ConfirmedWal;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -30,6 +35,7 @@ import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -213,6 +219,56 @@ class WalEndTest {
       assertThat(server.file().status()).isEqualTo(PidFile.Status.STARTING);
       eventually(() -> IdleReplay.isReached(server.process()));
     }
+  }
+
+  @Test
+  void theConfirmedPositionIsNotInARecordThatThePrimarysDeathCuts() throws Exception {
+    b.fenced();
+    a.node.execute("ALTER SYSTEM SET wal_keep_size = '1GB'");
+    a.node.execute("SELECT pg_reload_conf()");
+    a.node.execute("INSERT INTO t VALUES (0)");
+    var commit = flushed();
+    a.node.execute(
+        "SELECT pg_logical_emit_message(true, 'x', repeat('x', %d))".formatted(40 * segment));
+    // The WAL sender hangs when it opens this segment, and has read confirmations until then.
+    var cut = file(a.node, 1, commit + 36L * segment);
+    Files.delete(cut);
+    assertThat(new ProcessBuilder("mkfifo", "-m666", cut.toString()).start().waitFor()).isZero();
+    b.release(a.node);
+    eventually(() -> received().filter(it -> it.bytes() > commit + segment).isPresent());
+    var received = received().orElseThrow();
+    eventually(() -> confirmed().filter(it -> it.bytes() >= commit).isPresent());
+    var confirmed = confirmed().orElseThrow();
+
+    a.node.kill();
+
+    assertThat(b.fenced().position().lsn()).isGreaterThanOrEqualTo(confirmed).isLessThan(received);
+  }
+
+  @Test
+  void everyMeasurementReachesAConfirmedSegmentSwitch() throws Exception {
+    a.node.execute("SELECT pg_switch_wal()");
+    var end = new Lsn(flushed());
+    eventually(() -> confirmed().filter(it -> it.compareTo(end) >= 0).isPresent());
+    var confirmed = confirmed().orElseThrow();
+
+    a.node.kill();
+
+    assertThat(b.fenced().position().lsn()).isGreaterThanOrEqualTo(confirmed);
+    b.node.kill();
+    assertThat(new WalFiles(b.node.dataDir()).end(Optional.empty()).position().lsn())
+        .isGreaterThanOrEqualTo(confirmed);
+    assertThat(b.fenced().position().lsn()).isGreaterThanOrEqualTo(confirmed);
+    assertThat(a.fenced().position().lsn()).isGreaterThanOrEqualTo(confirmed);
+  }
+
+  private Optional<Lsn> received() {
+    return a.node.status().walSenders().stream().flatMap(it -> it.flushed().stream()).findFirst();
+  }
+
+  private Optional<Lsn> confirmed() {
+    var members = Set.of(Incarnation.ofMember(new NodeId("a")), Incarnation.ofMember(new NodeId("b")));
+    return ConfirmedWal.of(new SyncSet(members, 2), a.node.status().walSenders());
   }
 
   /**

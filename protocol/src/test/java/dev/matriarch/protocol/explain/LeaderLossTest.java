@@ -12,12 +12,16 @@ import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.explain.Members.One;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.etcd.EtcdReport;
 import dev.matriarch.protocol.status.etcd.EtcdSpace;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** The description of what losing the leader would cost, in each replication mode. */
@@ -95,6 +99,21 @@ class LeaderLossTest {
 
     assertThat(text(healthy().set(Optional.of(set(2, A, B))).hears(leader)))
         .endsWith("and commits that a client has canceled could be lost");
+  }
+
+  @Test
+  void noFailoverIsPromisedWhileNoStandbyHasTheConfirmedCommits() {
+    var none = Optional.<String>empty();
+    var ability =
+        new Ability(Set.of(), none, true, none, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), none,
+            Optional.of(new Position(3, new Lsn(0x300))));
+    var members = healthy().set(Optional.of(set(2, A, B, C)));
+    members.hears(new One(A).primary().ability(Optional.of(ability)));
+    members.hears(new One(B).end(0x100)).hears(new One(C).end(0x200));
+
+    assertThat(text(members))
+        .isEqualTo("If a failed now, no failover would be possible: commits were confirmed up to 0/300 on timeline 3, and no standby is known to have them");
+    assertThat(loss(members.hears(new One(C).end(0x300))).successor()).contains(C);
   }
 
   @Test

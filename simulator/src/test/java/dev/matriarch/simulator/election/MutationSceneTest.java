@@ -550,6 +550,7 @@ class MutationSceneTest {
       textBlock =
           """
           BETTER_WAL_NOT_FETCHED      | synchronous-holder-may-not-lead             | expected
+          CONFIRMED_WAL_FORGOTTEN     | synchronous-standby-is-reverted             | was acknowledged
           FOLLOWS_UNMEASURED          | synchronous-diverged-member-returns         | was acknowledged
           RESTORED_PAST_THE_FORK      | synchronous-old-leader-fills-the-archive    | was acknowledged
           PRIMARY_RUNS_ON_WHEN_FENCED | synchronous-primary-is-fenced               | was acknowledged

@@ -238,21 +238,23 @@ public final class MemberReport {
         confirmed(node));
   }
 
-  /** The standbys' own reports are older than the leader's, and would always seem to lack WAL. */
+  /** A leader omits what a standby has, whose own report is older and would seem to lack it. */
   private static Optional<Position> confirmed(NodeState node) {
-    var senders = node.postgres().status().map(InstanceStatus::walSenders);
     return node.election()
         .view()
         .confirmed()
         .filter(it -> node.record().filter(it::isRequiredBy).isPresent())
         .map(Confirmed::position)
-        .filter(it -> !node.holdsLease() || senders.filter(all -> noneHas(all, it)).isPresent());
+        .filter(it -> !node.holdsLease() || isOnNoStandby(node, it.lsn()));
   }
 
-  private static boolean noneHas(List<InstanceStatus.WalSender> senders, Position position) {
-    return senders.stream()
-        .flatMap(it -> it.flushed().stream())
-        .allMatch(it -> it.compareTo(position.lsn()) < 0);
+  /** The WAL sender of a standby that was reverted may remain, with the old position. */
+  private static boolean isOnNoStandby(NodeState leader, Lsn position) {
+    var members = leader.members();
+    return leader.postgres().primary().isPresent()
+        && members.confirmed(leader.postgres().status()).entrySet().stream()
+            .filter(it -> members.of(it.getKey()).filter(MemberStatus::streams).isPresent())
+            .allMatch(it -> it.getValue().compareTo(position) < 0);
   }
 
   /** Why the server is down, or why the standby does not stream. */

@@ -132,6 +132,16 @@ class ProofRulesTest {
     assertThat(node.drain(NodeEffect.WriteMarker.class)).isEmpty();
   }
 
+  @Test
+  void aConfirmedPositionIsReportedOnlyBeyondTheFork() {
+    leadsWith(ONLY_C);
+    sees(100, 100);
+    assertThat(node.report().replication().confirmed()).isEmpty();
+
+    sees(120, 100);
+    assertThat(node.report().replication().confirmed()).contains(new Position(TIMELINE, new Lsn(120)));
+  }
+
   private static MemberStatus onParent(NodeId member) {
     return StatusBuilder.standby(member, 90).running(PgRole.REPLICA, PARENT).incarnation(1).build();
   }

@@ -1,0 +1,115 @@
+package dev.matriarch.multijvm;
+
+import static dev.matriarch.multijvm.cluster.TestCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.OsProcess;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The only standby with some commits is reverted to a snapshot, and then the leader dies. */
+@Tag("failover")
+class RevertedStandbyTest {
+  private static final String ROWS = "SELECT count(*) FROM t";
+  private static final String MISSING = "commits were confirmed up to";
+
+  @Test
+  void theClusterWaitsForTheFormerLeader() {
+    try (var cluster = cluster("reverted-standby")) {
+      var former = revertStandbyAndLoseLeader(cluster);
+
+      former.start();
+
+      var leader = cluster.awaitHealthy();
+      assertThat(leader.query(ROWS)).containsExactly("100");
+      leader.execute("INSERT INTO t VALUES (101)");
+    }
+  }
+
+  @Test
+  void aForcedFailoverReportsTheLoss() {
+    try (var cluster = cluster("reverted-standby-forced")) {
+      var former = revertStandbyAndLoseLeader(cluster);
+      var forced = cluster.others(former).getLast();
+
+      var output = forced.operate("failover", "--candidate", forced.name(), "--force");
+
+      assertThat(output).contains("Successfully failed over", "confirmed commits are lost");
+      assertThat(forced.query(ROWS)).containsExactly("0");
+      former.start();
+      cluster.awaitQuorum(cluster.awaitHealthy(), 2);
+      forced.crash();
+      cluster.awaitPrimary(cluster.others(forced), TIMEOUT).execute("INSERT INTO t VALUES (1)");
+    }
+  }
+
+  private static TestCluster cluster(String name) {
+    var settings = TestCluster.quorumMode().with("synchronous_mode_strict", "true");
+    return TestCluster.onLoopback(name, 3, settings);
+  }
+
+  /** Returns the dead leader, once elections without it have failed. */
+  private static JvmNode revertStandbyAndLoseLeader(TestCluster cluster) {
+    cluster.startAll();
+    var leader = cluster.awaitHealthy();
+    var standbys = cluster.others(leader);
+    var reverted = standbys.getFirst();
+    var lagging = standbys.getLast();
+    var snapshot = cluster.directory("snapshot");
+    cluster.awaitQuorum(leader, 2);
+    leader.execute("CREATE TABLE t (n int)");
+    cluster.await("the table", TIMEOUT, () -> lagging.tryQuery(ROWS).isPresent());
+    reverted.crash();
+    copy(cluster, reverted.dataDir(), snapshot.resolve("data"));
+    copy(cluster, reverted.stateDir(), snapshot.resolve("state"));
+    reverted.start();
+    cluster.awaitQuorum(cluster.awaitHealthy(), 2);
+
+    freezeSender(leader, lagging);
+    leader.execute("INSERT INTO t SELECT generate_series(1, 100)");
+    freezeSender(leader, reverted); // it keeps the slot, so the standby cannot catch up
+    reverted.crash();
+    copy(cluster, snapshot.resolve("data"), reverted.dataDir());
+    copy(cluster, snapshot.resolve("state"), reverted.stateDir());
+    reverted.start();
+    cluster.await("the snapshot to run", TIMEOUT, () -> reverted.tryQuery("SELECT 1").isPresent());
+    cluster.await("the forecast", TIMEOUT, () -> explain(lagging).contains("no failover would be possible: " + MISSING));
+
+    var mark = lagging.logMark();
+    leader.crash();
+    cluster.await(
+        "three elections, or a failover",
+        TIMEOUT,
+        () -> fences(lagging.logSince(mark)) >= 3 || cluster.primary(standbys).isPresent());
+    assertThat(cluster.primary(standbys)).as("a primary without the rows").isEmpty();
+    for (var standby : standbys) {
+      cluster.await("the reason", TIMEOUT, () -> explain(standby).contains(MISSING));
+    }
+    return leader;
+  }
+
+  private static long fences(List<String> log) {
+    return log.stream().filter(it -> it.contains("fencing the standby")).count();
+  }
+
+  private static String explain(JvmNode node) {
+    return node.rest().get("/explain?format=text").body();
+  }
+
+  private static void copy(TestCluster cluster, Path from, Path to) {
+    cluster.asPostgres("rm", "-rf", to.toString()).require();
+    cluster.asPostgres("cp", "-a", from.toString(), to.toString()).require();
+  }
+
+  private static void freezeSender(JvmNode leader, JvmNode standby) {
+    var sender =
+        leader.query(
+            "SELECT pid FROM pg_stat_replication WHERE application_name LIKE '%s%%'"
+                .formatted(standby));
+    OsProcess.signal("STOP", Long.parseLong(sender.getFirst()));
+  }
+}

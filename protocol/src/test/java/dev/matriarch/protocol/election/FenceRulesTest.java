@@ -147,6 +147,7 @@ class FenceRulesTest {
             Optional.empty(),
             false,
             false,
+            Optional.empty(),
             Optional.of(wal)));
   }
 

@@ -93,6 +93,7 @@ class FetchTest {
             Optional.empty(),
             false,
             fetching,
+            Optional.empty(),
             Optional.empty()));
   }
 

@@ -105,6 +105,8 @@ public record LocalPostgres(
    * @param mayHaveMore whether the position is that of replay, with more WAL possibly on disk
    * @param fetching whether a fetch is running. The fence and the position are reported as before
    *     it until it has ended
+   * @param confirmed on a primary, the end of the last complete record that as many standbys have
+   *     as a commit waits for
    * @param kept the WAL to promise instead of that of the data, which then has no position
    */
   public record Replication(
@@ -117,6 +119,7 @@ public record LocalPostgres(
       Optional<Position> covers,
       boolean mayHaveMore,
       boolean fetching,
+      Optional<Position> confirmed,
       Optional<KeptWal> kept) {
     public static final Replication NONE =
         new Replication(
@@ -162,6 +165,7 @@ public record LocalPostgres(
           covers,
           mayHaveMore,
           false,
+          Optional.empty(),
           Optional.empty());
     }
   }

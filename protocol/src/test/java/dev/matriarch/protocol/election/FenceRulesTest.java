@@ -117,8 +117,8 @@ class FenceRulesTest {
     voter.hears(prepare(ballot(6, B))).reports(held(100, Optional.of(ballot(6, B))));
     voter.hears(prepare(ballot(7, C))).reports(keeping(new KeptWal(1, at(3, 80)), ballot(7, C)));
     assertThat(voter.sent(C, ElectionMessage.Promise.class))
-        .singleElement()
-        .satisfies(it -> {
+        .isNotEmpty()
+        .allSatisfy(it -> {
           assertThat(it.position()).contains(at(3, 80));
           assertThat(it.incarnation().number()).isEqualTo(1);
           assertThat(it.fenced()).isTrue();

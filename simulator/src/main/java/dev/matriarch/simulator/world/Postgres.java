@@ -30,7 +30,7 @@ public final class Postgres {
 
   public final Replication replication;
   public final WalTail tail;
-  public final WalKeeping kept;
+  final WalKeeping kept;
   public final ServerFaults faults = new ServerFaults();
   public Phase phase = Phase.NONE;
   public Optional<Wal> wal = Optional.empty();

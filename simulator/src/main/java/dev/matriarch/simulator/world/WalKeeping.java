@@ -10,7 +10,7 @@ import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;
 
 /** The WAL that a host has copied before a rewind. It outlasts the data directory. */
-public final class WalKeeping {
+final class WalKeeping {
   private static final double NO_ROOM = 0.1;
 
   private record Copy(long incarnation, long from, Wal wal) {}
@@ -22,7 +22,7 @@ public final class WalKeeping {
     this.host = host;
   }
 
-  public Optional<KeptWal> observed() {
+  Optional<KeptWal> observed() {
     return copy.map(it -> new KeptWal(it.incarnation(), it.wal().position()));
   }
 

@@ -552,7 +552,7 @@ class MutationSceneTest {
           BETTER_WAL_NOT_FETCHED      | synchronous-holder-may-not-lead             | expected
           CONFIRMED_WAL_FORGOTTEN     | synchronous-standby-is-reverted             | was acknowledged
           FOLLOWS_UNMEASURED          | synchronous-diverged-member-returns         | was acknowledged
-          REWOUND_WITHOUT_KEEPING_WAL | planner-leader-dies-during-a-rewind         | expected
+          REWOUND_WITHOUT_KEEPING_WAL | planner-leader-dies-during-a-rewind         | nobody leads
           RESTORED_PAST_THE_FORK      | synchronous-old-leader-fills-the-archive    | was acknowledged
           PRIMARY_RUNS_ON_WHEN_FENCED | synchronous-primary-is-fenced               | was acknowledged
           INHERITS_FROM_ONE_THAT_WROTE_NOTHING | successor-is-still-the-primary-before | goes back

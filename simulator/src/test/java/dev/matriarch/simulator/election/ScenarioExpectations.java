@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.election;
 
+import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -77,7 +78,7 @@ final class ScenarioExpectations {
             new Kind("no commits", _ -> noCommits()),
             new Kind("NODE has all commits", it -> () -> lost(host(it))),
             new Kind("NODE lacks commits", it -> () -> lacks(host(it))),
-            new Kind("NODE keeps wal", it -> () -> keepsWal(host(it))),
+            new Kind("NODE is being rewound", it -> () -> rewinds(host(it))),
             new Kind("nothing lost", _ -> this::nothingLost),
             new Kind("remembered wal at NODE", it -> () -> remembered(host(it), true)),
             new Kind("no remembered wal at NODE", it -> () -> remembered(host(it), false)),
@@ -310,8 +311,10 @@ final class ScenarioExpectations {
     return lost(host).isPresent() ? Optional.empty() : Optional.of(host.id + " has all");
   }
 
-  private static Optional<String> keepsWal(ElectionHost host) {
-    return Optional.of(host.id + " keeps none").filter(_ -> host.postgres.kept.observed().isEmpty());
+  private static Optional<String> rewinds(ElectionHost host) {
+    return host.agent.isUp() && host.agent.supervisor().node().work().is(Operation.REWIND)
+        ? Optional.empty()
+        : Optional.of(host.id + " is not being rewound");
   }
 
   private Optional<String> nothingLost() {

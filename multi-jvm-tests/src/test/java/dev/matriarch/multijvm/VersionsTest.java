@@ -30,6 +30,7 @@ class VersionsTest {
       try (var trial = Trial.on(cluster)) {
         var first = cluster.leader();
         assertThat(first.query("SHOW server_version")).allMatch(it -> it.startsWith("" + version));
+        assertThat(first.query("SHOW matriarch.commit_guard")).containsExactly("on");
 
         var mark = first.logMark();
         crashWithWalOfItsOwn(first);

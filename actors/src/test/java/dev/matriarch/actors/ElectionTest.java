@@ -60,7 +60,8 @@ class ElectionTest {
           Duration.ZERO,
           Optional.of(STORE),
           Map.of(),
-          0, Optional.empty());
+          0,
+          Optional.empty());
   private static final Duration TICK = Duration.ofMillis(50);
   private static final RecordChange CHANGE = new RecordChange.Configure(Map.of("n", 1), 2_000);
   private ActorTestKit kit;

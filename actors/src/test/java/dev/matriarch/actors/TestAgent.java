@@ -208,7 +208,8 @@ public final class TestAgent {
                 Duration.ZERO,
                 Optional.empty(),
                 Map.of(),
-                EVERY_RELEASE, Optional.empty())));
+                EVERY_RELEASE,
+                Optional.empty())));
   }
 
   public ClusterRecord record(int term, NodeId leader, int timeline, Optional<String> identifier) {

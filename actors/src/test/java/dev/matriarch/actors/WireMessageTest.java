@@ -398,7 +398,8 @@ class WireMessageTest {
   @Test
   void aHeartbeatIsSmall() {
     var beat =
-        new ElectionMessage.Beat(A, VERSION, Long.MAX_VALUE, 30_000, Optional.of(POSITION), true, CONFIRMED);
+        new ElectionMessage.Beat(
+            A, VERSION, Long.MAX_VALUE, 30_000, Optional.of(POSITION), true, CONFIRMED);
     assertThat(bytes(new Election.Deliver(beat)).length).isLessThan(512);
   }
 
@@ -409,7 +410,19 @@ class WireMessageTest {
     return List.of(
         new ElectionMessage.Beat(A, VERSION, 1, 5_000, Optional.of(POSITION), true),
         new ElectionMessage.Beat(A, VERSION, 1, 5_000, Optional.of(POSITION), true, CONFIRMED),
-        new ElectionMessage.Promise(B, STORE, BALLOT, incarnation, Optional.empty(), Optional.empty(), true, true, false, false, false, CONFIRMED),
+        new ElectionMessage.Promise(
+            B,
+            STORE,
+            BALLOT,
+            incarnation,
+            Optional.empty(),
+            Optional.empty(),
+            true,
+            true,
+            false,
+            false,
+            false,
+            CONFIRMED),
         new ElectionMessage.Beat(A, Version.NONE, 1, 5_000, Optional.empty(), true),
         new ElectionMessage.Granted(B, STORE, BALLOT, 1, VERSION, true),
         new ElectionMessage.PreVote(B, 2, 9),
@@ -556,7 +569,8 @@ class WireMessageTest {
                 Optional.of(
                     new Access(
                         Set.of(new NodeId("node-b")), Set.of(new NodeId("node-c")), true, true)),
-                Optional.of("new connections fail: could not access file"), Optional.empty())),
+                Optional.of("new connections fail: could not access file"),
+                Optional.empty())),
         Optional.of("no commit has succeeded for 10 s: a commit does not return"),
         Optional.of(B),
         Optional.of(new EarlyFollowers(B, Set.of(A))),

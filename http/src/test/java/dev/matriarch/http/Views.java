@@ -576,6 +576,7 @@ public final class Views {
         Optional.empty(),
         Optional.empty(),
         Optional.of(access),
-        Optional.empty(), Optional.empty());
+        Optional.empty(),
+        Optional.empty());
   }
 }

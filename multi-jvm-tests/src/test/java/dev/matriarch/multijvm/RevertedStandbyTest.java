@@ -77,7 +77,10 @@ class RevertedStandbyTest {
     copy(cluster, snapshot.resolve("state"), reverted.stateDir());
     reverted.start();
     cluster.await("the snapshot to run", TIMEOUT, () -> reverted.tryQuery("SELECT 1").isPresent());
-    cluster.await("the forecast", TIMEOUT, () -> explain(lagging).contains("no failover would be possible: " + MISSING));
+    cluster.await(
+        "the forecast",
+        TIMEOUT,
+        () -> explain(lagging).contains("no failover would be possible: " + MISSING));
 
     var mark = lagging.logMark();
     leader.crash();

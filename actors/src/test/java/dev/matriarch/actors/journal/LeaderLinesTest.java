@@ -51,7 +51,8 @@ class LeaderLinesTest {
             Duration.ZERO,
             Optional.empty(),
             Map.of(),
-            0, Optional.empty());
+            0,
+            Optional.empty());
     return lines.changed(
         ME, view, List.of(Statuses.at(ME, "0/5000"), Statuses.at(C, "0/4000")), NOW);
   }

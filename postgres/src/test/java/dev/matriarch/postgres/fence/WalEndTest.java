@@ -267,7 +267,8 @@ class WalEndTest {
   }
 
   private Optional<Lsn> confirmed() {
-    var members = Set.of(Incarnation.ofMember(new NodeId("a")), Incarnation.ofMember(new NodeId("b")));
+    var members =
+        Set.of(Incarnation.ofMember(new NodeId("a")), Incarnation.ofMember(new NodeId("b")));
     return ConfirmedWal.of(new SyncSet(members, 2), a.node.status().walSenders());
   }
 

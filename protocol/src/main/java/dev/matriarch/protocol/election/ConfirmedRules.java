@@ -21,8 +21,7 @@ final class ConfirmedRules {
   /** The leader repeats the highest position, which a restarted voter has forgotten. */
   static Optional<Confirmed> forHeartbeat(Transition turn, ClusterRecord chosen) {
     remember(
-        turn,
-        turn.local.replication().confirmed().map(it -> new Confirmed(chosen.term(), it)));
+        turn, turn.local.replication().confirmed().map(it -> new Confirmed(chosen.term(), it)));
     return turn.leaderContact.confirmed();
   }
 

@@ -173,7 +173,8 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
         Duration.ZERO,
         Optional.empty(),
         Map.of(),
-        state.local().releases(), Optional.empty());
+        state.local().releases(),
+        Optional.empty());
   }
 
   /**

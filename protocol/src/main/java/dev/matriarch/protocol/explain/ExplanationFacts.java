@@ -119,13 +119,16 @@ record ExplanationFacts(
   /** The leader's word, or without a leader that of any member. */
   private Optional<String> missingWal() {
     var left = view.members().values().stream().filter(it -> isLeft(it.node())).toList();
-    return leader.map(it -> status(it).stream()).orElseGet(left::stream)
+    return leader
+        .map(it -> status(it).stream())
+        .orElseGet(left::stream)
         .flatMap(it -> it.ability().flatMap(Ability::confirmed).stream())
         .max(Comparator.naturalOrder())
         .filter(confirmed -> left.stream().noneMatch(it -> reaches(it, confirmed)))
         .map(it ->
             "commits were confirmed up to %s on timeline %d, and no %s is known to have them"
-                .formatted(it.lsn(), it.timeline(), leader.isEmpty() ? "reachable member" : "standby"));
+                .formatted(
+                    it.lsn(), it.timeline(), leader.isEmpty() ? "reachable member" : "standby"));
   }
 
   private static boolean reaches(MemberStatus member, Position position) {

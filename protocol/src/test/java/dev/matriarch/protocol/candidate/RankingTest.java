@@ -236,6 +236,7 @@ class RankingTest {
             Optional.empty(),
             Optional.empty(),
             access,
-            outage, Optional.empty()));
+            outage,
+            Optional.empty()));
   }
 }

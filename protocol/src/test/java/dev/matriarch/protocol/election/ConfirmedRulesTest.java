@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 /** The candidate a has WAL up to 100 on timeline 3, which forks from timeline 1 at 50. */
 class ConfirmedRulesTest {
   private static final long RECOVERED_TERM = 1_000_000_001;
-  private static final ClusterRecord RECORD = Bench.record(5, B, 3).withSync(Optional.of(set(2, A, B, C)));
+  private static final ClusterRecord RECORD =
+      Bench.record(5, B, 3).withSync(Optional.of(set(2, A, B, C)));
 
   private final Bench node = Bench.synchronous(set(2, A, B, C));
 
@@ -58,7 +59,8 @@ class ConfirmedRulesTest {
 
     reverted.hears(promise(reverted, 130, 120));
 
-    assertThat(reverted.orders().fetch()).contains(new ElectionOrders.Fetch(C, new Position(3, new Lsn(130))));
+    assertThat(reverted.orders().fetch())
+        .contains(new ElectionOrders.Fetch(C, new Position(3, new Lsn(130))));
     reverted.reports(held(130, Optional.of(reverted.ballot())));
     assertThat(reverted.state.role()).isInstanceOf(ElectionRole.Accepting.class);
   }
@@ -86,9 +88,19 @@ class ConfirmedRulesTest {
     var confirmed = confirmed(1, 1, 50);
     var upgraded =
         new ClusterRecord(
-            5, RECORD.leader(), RECORD.elected(), 3, RECORD.voters(), Optional.empty(), RECORD.sync(),
-            RECORD.history(), RECORD.ttlMs(), RECORD.systemIdentifier(), RECORD.config(),
-            Optional.of(new Generation(7, 18, List.of(B), 2, List.of("1"), List.of())), Optional.empty());
+            5,
+            RECORD.leader(),
+            RECORD.elected(),
+            3,
+            RECORD.voters(),
+            Optional.empty(),
+            RECORD.sync(),
+            RECORD.history(),
+            RECORD.ttlMs(),
+            RECORD.systemIdentifier(),
+            RECORD.config(),
+            Optional.of(new Generation(7, 18, List.of(B), 2, List.of("1"), List.of())),
+            Optional.empty());
 
     assertThat(confirmed.isRequiredBy(RECORD.withSync(Optional.empty()))).isFalse();
     assertThat(confirmed.isRequiredBy(RECORD.ledBy(RECOVERED_TERM, B, 3))).isFalse();
@@ -121,14 +133,29 @@ class ConfirmedRulesTest {
 
   private static ElectionMessage.Beat beat(long confirmed) {
     return new ElectionMessage.Beat(
-        B, new Version(Bench.ballot(5, B), 1), 1, Bench.TTL_MS, Optional.empty(), true, Optional.of(confirmed(5, 3, confirmed)));
+        B,
+        new Version(Bench.ballot(5, B), 1),
+        1,
+        Bench.TTL_MS,
+        Optional.empty(),
+        true,
+        Optional.of(confirmed(5, 3, confirmed)));
   }
 
   /** From c, which is not promotable. */
   private static ElectionMessage.Promise promise(Bench to, long end, long confirmed) {
     return new ElectionMessage.Promise(
-        C, Bench.store(C), to.ballot(), new Incarnation(C, 1), Optional.empty(),
-        Optional.of(new Position(3, new Lsn(end))), false, true, false, false, true,
+        C,
+        Bench.store(C),
+        to.ballot(),
+        new Incarnation(C, 1),
+        Optional.empty(),
+        Optional.of(new Position(3, new Lsn(end))),
+        false,
+        true,
+        false,
+        false,
+        true,
         Optional.of(confirmed(5, 3, confirmed)));
   }
 }

@@ -60,7 +60,8 @@ class ForceRulesTest {
             Optional.empty(),
             Optional.empty(),
             false,
-            true, Optional.empty());
+            true,
+            Optional.empty());
     node.reports(Bench.with(Bench.standby(100), fetching)).ticksAfter(10_000);
     assertThat(node.orders().fetch()).as("ended, to measure it").isEmpty();
 

@@ -105,14 +105,25 @@ class LeaderLossTest {
   void noFailoverIsPromisedWhileNoStandbyHasTheConfirmedCommits() {
     var none = Optional.<String>empty();
     var ability =
-        new Ability(Set.of(), none, true, none, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), none,
+        new Ability(
+            Set.of(),
+            none,
+            true,
+            none,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            none,
             Optional.of(new Position(3, new Lsn(0x300))));
     var members = healthy().set(Optional.of(set(2, A, B, C)));
     members.hears(new One(A).primary().ability(Optional.of(ability)));
     members.hears(new One(B).end(0x100)).hears(new One(C).end(0x200));
 
     assertThat(text(members))
-        .isEqualTo("If a failed now, no failover would be possible: commits were confirmed up to 0/300 on timeline 3, and no standby is known to have them");
+        .isEqualTo(
+            "If a failed now, no failover would be possible: commits were confirmed up to 0/300 on"
+                + " timeline 3, and no standby is known to have them");
     assertThat(loss(members.hears(new One(C).end(0x300))).successor()).contains(C);
   }
 

@@ -214,7 +214,8 @@ public final class DrivenNode {
                     Duration.ZERO,
                     Optional.empty(),
                     Map.of(),
-                    state.requests().releases() - unprocessedReleases, Optional.empty())
+                    state.requests().releases() - unprocessedReleases,
+                    Optional.empty())
                 .with(fenced)));
   }
 

@@ -49,7 +49,15 @@ class ConfirmedWalTest {
   private static WalSender sender(String name, long flushed, long replayed) {
     var end = Optional.of(new Lsn(flushed));
     return new WalSender(
-        "", IncarnationName.format(member(name)), Optional.empty(), "streaming", "", 0,
-        Optional.of(new Lsn(9000)), end, end, Optional.of(new Lsn(replayed)));
+        "",
+        IncarnationName.format(member(name)),
+        Optional.empty(),
+        "streaming",
+        "",
+        0,
+        Optional.of(new Lsn(9000)),
+        end,
+        end,
+        Optional.of(new Lsn(replayed)));
   }
 }

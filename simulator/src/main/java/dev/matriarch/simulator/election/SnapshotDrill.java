@@ -55,7 +55,8 @@ final class SnapshotDrill {
       standbys.stream()
           .filter(host -> set.filter(it -> it.names(host.id)).isPresent())
           .findFirst()
-          .ifPresent(it -> revert(it, dice.of(standbys.stream().filter(other -> other != it).toList())));
+          .ifPresent(
+              it -> revert(it, dice.of(standbys.stream().filter(other -> other != it).toList())));
     }
     world.hosts().stream().filter(it -> !it.on).forEach(it -> it.crash(1)); // ends the outage
     world

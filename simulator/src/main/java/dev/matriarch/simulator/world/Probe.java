@@ -28,7 +28,6 @@ import java.util.TreeMap;
 final class Probe {
   private static final long PAGE_BYTES = 1024;
 
-
   private final Host host;
   private final World<?> world;
   private final Postgres postgres;
@@ -214,7 +213,8 @@ final class Probe {
     var confirmed = postgres.replication.confirmedBy(identity);
     // The first part of a large record ends with a page.
     var isCut = confirmed == walEnd && world.host(identity.node()).postgres.tail.partialBytes() > 0;
-    var flushed = Optional.of(new Lsn(isCut ? (confirmed / PAGE_BYTES + 1) * PAGE_BYTES : confirmed));
+    var flushed =
+        Optional.of(new Lsn(isCut ? (confirmed / PAGE_BYTES + 1) * PAGE_BYTES : confirmed));
     // A standby that has skipped the fork's segment flushes later ones, but cannot replay them.
     var replayed =
         isCut && world.mutation == Mutation.PARTIAL_RECORD_CONFIRMED

@@ -92,7 +92,8 @@ class FetchTest {
             Optional.empty(),
             Optional.empty(),
             false,
-            fetching, Optional.empty()));
+            fetching,
+            Optional.empty()));
   }
 
   private void force(boolean fetches) {

@@ -47,7 +47,10 @@ final class ScenarioVerbs {
             new Verb("kill postgres NODE", it -> host(it).postgres.died()),
             new Verb("wipe data NODE", it -> host(it).postgres.wiped()),
             new Verb("snapshot NODE", it -> snapshots.put(host(it).id, Snapshot.of(host(it)))),
-            new Verb("revert NODE", it -> Objects.requireNonNull(snapshots.get(host(it).id)).restore(STORE_EXCHANGE_US)),
+            new Verb(
+                "revert NODE",
+                it ->
+                    Objects.requireNonNull(snapshots.get(host(it).id)).restore(STORE_EXCHANGE_US)),
             new Verb("lose store NODE", it -> exchange(host(it), host(it)::loseStore)),
             new Verb("find store NODE", it -> exchange(host(it), host(it)::findStore)),
             new Verb("write BYTES at NODE", it -> host(it, 2).postgres.write(number(it, 1))),

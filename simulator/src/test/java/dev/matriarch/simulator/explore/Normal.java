@@ -33,7 +33,14 @@ final class Normal {
   private static final Grant NO_GRANT = new Grant(Optional.empty(), LONG_AGO);
   private static final LeaderContact HEARD =
       new LeaderContact(
-          NOW, Duration.ZERO, false, Optional.empty(), Optional.empty(), Optional.empty(), false, Optional.empty());
+          NOW,
+          Duration.ZERO,
+          false,
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          false,
+          Optional.empty());
 
   private Normal() {}
 

@@ -60,7 +60,13 @@ public sealed interface ElectionMessage {
     public static final long NO_LEASE = 0;
 
     /** Without a confirmed position. */
-    public Beat(NodeId from, Version version, long number, long ttlMs, Optional<Position> position, boolean primary) {
+    public Beat(
+        NodeId from,
+        Version version,
+        long number,
+        long ttlMs,
+        Optional<Position> position,
+        boolean primary) {
       this(from, version, number, ttlMs, position, primary, Optional.empty());
     }
   }

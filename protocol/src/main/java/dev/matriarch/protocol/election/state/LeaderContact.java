@@ -32,13 +32,27 @@ public record LeaderContact(
 
   public static LeaderContact since(Duration now) {
     return new LeaderContact(
-        now, NOTHING_HEARD, false, Optional.empty(), Optional.empty(), Optional.empty(), false, Optional.empty());
+        now,
+        NOTHING_HEARD,
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        Optional.empty());
   }
 
   /** A leadership has begun; the silence before it says nothing about the link. */
   public LeaderContact withNewLeader(Duration now) {
     return new LeaderContact(
-        now, widestGap, false, Optional.empty(), Optional.empty(), leaderPosition, false, confirmed);
+        now,
+        widestGap,
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        leaderPosition,
+        false,
+        confirmed);
   }
 
   public LeaderContact heard(Duration now, Optional<Position> position, Duration suspicion) {
@@ -53,7 +67,8 @@ public record LeaderContact(
         Optional.empty(),
         Optional.empty(),
         position.or(() -> leaderPosition),
-        false, confirmed);
+        false,
+        confirmed);
   }
 
   public LeaderContact releasedBy(Optional<Succession> word) {
@@ -75,13 +90,21 @@ public record LeaderContact(
         succession,
         releaseReason,
         end.or(() -> leaderPosition),
-        hasYielded, confirmed);
+        hasYielded,
+        confirmed);
   }
 
   /** Keeps the higher of the two positions. */
   public LeaderContact withConfirmed(Optional<Confirmed> heard) {
     return new LeaderContact(
-        lastAt, widestGap, released, succession, releaseReason, leaderPosition, hasYielded, Confirmed.higher(confirmed, heard));
+        lastAt,
+        widestGap,
+        released,
+        succession,
+        releaseReason,
+        leaderPosition,
+        hasYielded,
+        Confirmed.higher(confirmed, heard));
   }
 
   /** Appends the reason for the release to {@code what}, for the history. */

@@ -110,7 +110,9 @@ final class ForcedLoss {
         .view()
         .confirmed()
         .filter(it -> it.isOfData(record) && it.position().compareTo(end.get()) > 0)
-        .map(it -> "confirmed commits are lost: the WAL ends at %s, but a synchronous standby had confirmed %s".formatted(end.get().lsn(), it.position().lsn()))
+        .map(it ->
+            "confirmed commits are lost: the WAL ends at %s, but a synchronous standby had confirmed %s"
+                .formatted(end.get().lsn(), it.position().lsn()))
         .ifPresent(notes::add);
     if (!unknown.isEmpty()) {
       notes.add(

@@ -192,7 +192,8 @@ class YieldRulesTest {
             Duration.ZERO,
             Optional.empty(),
             Map.of(),
-            0, Optional.empty());
+            0,
+            Optional.empty());
     node.take(new NodeInput.Leadership(node.now, view));
     return node.state.yielding().headStartEnd().orElseThrow().minus(node.now);
   }

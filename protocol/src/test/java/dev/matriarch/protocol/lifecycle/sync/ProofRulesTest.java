@@ -139,7 +139,8 @@ class ProofRulesTest {
     assertThat(node.report().replication().confirmed()).isEmpty();
 
     sees(120, 100);
-    assertThat(node.report().replication().confirmed()).contains(new Position(TIMELINE, new Lsn(120)));
+    assertThat(node.report().replication().confirmed())
+        .contains(new Position(TIMELINE, new Lsn(120)));
   }
 
   private static MemberStatus onParent(NodeId member) {
@@ -160,7 +161,8 @@ class ProofRulesTest {
             true,
             false,
             false,
-            exact, Optional.empty());
+            exact,
+            Optional.empty());
     var winner = new DrivenNode();
     uses(winner, ONLY_C);
     winner.fenced =

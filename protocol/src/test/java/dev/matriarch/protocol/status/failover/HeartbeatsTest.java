@@ -45,7 +45,8 @@ class HeartbeatsTest {
             Duration.ZERO,
             Optional.empty(),
             Map.of(),
-            0, Optional.empty());
+            0,
+            Optional.empty());
     seen = seen.seen(view, DetectionSettings.DEFAULT, Duration.ofMillis(ms));
   }
 

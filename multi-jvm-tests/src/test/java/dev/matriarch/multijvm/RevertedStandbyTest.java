@@ -8,6 +8,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 class RevertedStandbyTest {
   private static final String ROWS = "SELECT count(*) FROM t";
   private static final String MISSING = "commits were confirmed up to";
+  private static final Pattern LOCATION = Pattern.compile("\"location\": ?(\\d+)");
 
   @Test
   void theClusterWaitsForTheFormerLeader() {
@@ -64,17 +66,18 @@ class RevertedStandbyTest {
     leader.execute("CREATE TABLE t (n int)");
     cluster.await("the table", TIMEOUT, () -> lagging.tryQuery(ROWS).isPresent());
     reverted.crash();
-    copy(cluster, reverted.dataDir(), snapshot.resolve("data"));
-    copy(cluster, reverted.stateDir(), snapshot.resolve("state"));
+    copy(reverted.dataDir(), snapshot.resolve("data"));
+    copy(reverted.stateDir(), snapshot.resolve("state"));
     reverted.start();
     cluster.awaitQuorum(cluster.awaitHealthy(), 2);
 
     freezeSender(leader, lagging);
     leader.execute("INSERT INTO t SELECT generate_series(1, 100)");
+    awaitObservation(cluster, leader);
     freezeSender(leader, reverted); // it keeps the slot, so the standby cannot catch up
     reverted.crash();
-    copy(cluster, snapshot.resolve("data"), reverted.dataDir());
-    copy(cluster, snapshot.resolve("state"), reverted.stateDir());
+    copy(snapshot.resolve("data"), reverted.dataDir());
+    copy(snapshot.resolve("state"), reverted.stateDir());
     reverted.start();
     cluster.await("the snapshot to run", TIMEOUT, () -> reverted.tryQuery("SELECT 1").isPresent());
     cluster.await(
@@ -95,6 +98,19 @@ class RevertedStandbyTest {
     return leader;
   }
 
+  /** The agent has observed its standbys once it reports WAL that was written afterward. */
+  private static void awaitObservation(TestCluster cluster, JvmNode leader) {
+    var end = Long.parseLong(leader.query("SELECT pg_current_wal_insert_lsn() - '0/0'").getFirst());
+    leader.execute("CREATE TABLE later ()");
+    cluster.await(
+        "the next observation",
+        TIMEOUT,
+        () -> {
+          var location = LOCATION.matcher(leader.rest().get("/patroni").body());
+          return location.find() && Long.parseLong(location.group(1)) > end;
+        });
+  }
+
   private static long fences(List<String> log) {
     return log.stream().filter(it -> it.contains("fencing the standby")).count();
   }
@@ -103,9 +119,9 @@ class RevertedStandbyTest {
     return node.rest().get("/explain?format=text").body();
   }
 
-  private static void copy(TestCluster cluster, Path from, Path to) {
-    cluster.asPostgres("rm", "-rf", to.toString()).require();
-    cluster.asPostgres("cp", "-a", from.toString(), to.toString()).require();
+  private static void copy(Path from, Path to) {
+    OsProcess.require(List.of("rm", "-rf", to.toString()));
+    OsProcess.require(List.of("cp", "-a", from.toString(), to.toString()));
   }
 
   private static void freezeSender(JvmNode leader, JvmNode standby) {

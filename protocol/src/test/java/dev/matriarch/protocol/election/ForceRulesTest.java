@@ -61,6 +61,7 @@ class ForceRulesTest {
             Optional.empty(),
             false,
             true,
+            Optional.empty(),
             Optional.empty());
     node.reports(Bench.with(Bench.standby(100), fetching)).ticksAfter(10_000);
     assertThat(node.orders().fetch()).as("ended, to measure it").isEmpty();

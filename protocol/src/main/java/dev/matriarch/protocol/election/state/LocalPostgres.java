@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election.state;
 
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.WalSource;
@@ -106,6 +107,7 @@ public record LocalPostgres(
    *     it until it has ended
    * @param confirmed on a primary, the end of the last complete record that as many standbys have
    *     as a commit waits for
+   * @param kept the WAL to promise instead of that of the data, which then has no position
    */
   public record Replication(
       Optional<Long> incarnation,
@@ -117,7 +119,8 @@ public record LocalPostgres(
       Optional<Position> covers,
       boolean mayHaveMore,
       boolean fetching,
-      Optional<Position> confirmed) {
+      Optional<Position> confirmed,
+      Optional<KeptWal> kept) {
     public static final Replication NONE =
         new Replication(
             Optional.empty(),
@@ -162,6 +165,7 @@ public record LocalPostgres(
           covers,
           mayHaveMore,
           false,
+          Optional.empty(),
           Optional.empty());
     }
   }

@@ -64,7 +64,8 @@ public record ElectionReport(
   private LocalPostgres local() {
     var tags = node.effectiveTags();
     var rebuilding = node.work().rebuildsData();
-    var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
+    var hasPosition = !rebuilding && !isUnfenced() && node.postgres().kept().isEmpty();
+    var position = hasPosition ? position() : Optional.<Position>empty();
     // Data with an unknown end may be ahead of the other members or behind them.
     var able =
         (instance instanceof Instance.Empty || (position.isPresent() && !instance.isDown()))
@@ -138,7 +139,8 @@ public record ElectionReport(
         node.data() instanceof KnownData.Measured it ? it.covers() : Optional.empty(),
         node.data() instanceof KnownData.Sampled sampled && !sampled.coversDisk(),
         work.is(Operation.FETCH),
-        waitsFor.flatMap(it -> it.requested().waitsFor()).flatMap(this::confirmed));
+        waitsFor.flatMap(it -> it.requested().waitsFor()).flatMap(this::confirmed),
+        node.postgres().kept());
   }
 
   /** A standby that has not passed the fork would report its WAL on the parent timeline. */

@@ -248,6 +248,7 @@ final class VoterRules {
       refuseLeader(turn, ballot);
       return;
     }
+    ConfirmedRules.remember(turn, heartbeat.confirmed());
     // Grant only what the stored record covers: after a restart, the quiet period is derived from
     // the stored leader and ttl. Otherwise the version in the reply makes the leader send its
     // record.
@@ -387,12 +388,13 @@ final class VoterRules {
             ballot,
             turn.voter.incarnation(),
             turn.voter.accepted(),
-            hasForeignData(turn) ? Optional.empty() : turn.position(),
+            hasForeignData(turn) ? Optional.empty() : turn.promisedPosition(),
             CandidateRules.canCampaign(turn),
             FenceRules.hasNoOtherWalSource(turn, ballot),
             IncarnationRules.mayHaveLostRecord(turn),
             BootstrapRules.isUnmeasured(turn.local.hasData(), turn.position()),
-            turn.voter.fenced() && FenceRules.isFencedFor(turn, ballot)));
+            FenceRules.isExact(turn, ballot),
+            turn.leaderContact.confirmed()));
   }
 
   /**

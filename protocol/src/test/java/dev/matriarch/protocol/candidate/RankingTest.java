@@ -236,6 +236,7 @@ class RankingTest {
             Optional.empty(),
             Optional.empty(),
             access,
-            outage));
+            outage,
+            Optional.empty()));
   }
 }

@@ -245,6 +245,16 @@ public enum Mutation {
       Shows.VIOLATION,
       "newest-wal",
       "a winner has all WAL that the fenced members have"),
+  CONFIRMED_WAL_FORGOTTEN(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "confirmed-wal",
+      "a winner has the WAL that a standby confirmed before it was reverted to a snapshot"),
+  PARTIAL_RECORD_CONFIRMED(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "confirmed-record",
+      "the confirmed position that voters remember is the end of a complete record"),
   BETTER_WAL_NOT_FETCHED(
       Needs.SYNCHRONOUS,
       Shows.NOT_WELL,
@@ -280,6 +290,11 @@ public enum Mutation {
       Shows.NOT_WELL,
       "rewind-waits",
       "a member of the synchronous set is not rewound while another standby is catching up"),
+  REWOUND_WITHOUT_KEEPING_WAL(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "rewind-keeps",
+      "a member of the synchronous set keeps the WAL that other standbys lack through a rewind"),
   NAMED_WITHOUT_A_PROOF(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,

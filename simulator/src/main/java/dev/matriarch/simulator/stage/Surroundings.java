@@ -51,7 +51,7 @@ public record Surroundings(
     if (mutation == Mutation.FULL_REPLAY_NOT_AWAITED) {
       return new Surroundings(Optional.empty(), REPLAY_MAX_US, false, false, false, false, false);
     }
-    if (mutation.needsWalFaults()) {
+    if (mutation.needsWalFaults() || mutation == Mutation.REWOUND_WITHOUT_KEEPING_WAL) {
       var quorum =
           new SyncPolicy(SyncMode.QUORUM, true, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
       return new Surroundings(Optional.of(quorum), 0, false, false, false, false, false);
@@ -70,6 +70,8 @@ public record Surroundings(
       return new Surroundings(Optional.empty(), 0, false, false, false, false, true);
     }
     if (mutation == Mutation.SECOND_SITE_OPTIONAL
+        || mutation == Mutation.CONFIRMED_WAL_FORGOTTEN
+        || mutation == Mutation.PARTIAL_RECORD_CONFIRMED
         || mutation == Mutation.SLOW_STANDBY_GIVEN_UP
         || mutation == Mutation.REWOUND_WHILE_COUNTED_ON
         || mutation == Mutation.FIRST_LEADER_ALONE

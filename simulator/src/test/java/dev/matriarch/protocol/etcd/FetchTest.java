@@ -92,7 +92,9 @@ class FetchTest {
             Optional.empty(),
             Optional.empty(),
             false,
-            fetching));
+            fetching,
+            Optional.empty(),
+            Optional.empty()));
   }
 
   private void force(boolean fetches) {

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.report;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
+import dev.matriarch.protocol.election.state.Confirmed;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.formation.FormationView;
@@ -24,6 +25,7 @@ import dev.matriarch.protocol.lifecycle.turn.GatedEffects;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
@@ -232,7 +234,27 @@ public final class MemberReport {
         node.election().view().store(),
         Optional.of(DynamicSettings.VERSION),
         LoginRules.access(node, now),
-        node.yielding().outage());
+        node.yielding().outage(),
+        confirmed(node));
+  }
+
+  /** A leader omits what a standby has, whose own report is older and would seem to lack it. */
+  private static Optional<Position> confirmed(NodeState node) {
+    return node.election()
+        .view()
+        .confirmed()
+        .filter(it -> node.record().filter(it::isRequiredBy).isPresent())
+        .map(Confirmed::position)
+        .filter(it -> !node.holdsLease() || isOnNoStandby(node, it.lsn()));
+  }
+
+  /** The WAL sender of a standby that was reverted may remain, with the old position. */
+  private static boolean isOnNoStandby(NodeState leader, Lsn position) {
+    var members = leader.members();
+    return leader.postgres().primary().isPresent()
+        && members.confirmed(leader.postgres().status()).entrySet().stream()
+            .filter(it -> members.of(it.getKey()).filter(MemberStatus::streams).isPresent())
+            .allMatch(it -> it.getValue().compareTo(position) < 0);
   }
 
   /** Why the server is down, or why the standby does not stream. */

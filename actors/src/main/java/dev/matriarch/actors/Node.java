@@ -225,7 +225,7 @@ public final class Node {
             .postgresql()
             .map(_ -> new PostgresHost(source, HostResources.of(source, parts.guardian())));
     var wal = new WalExchange(self, Peers.<WalExchange.Command>of(system, book, WAL)::of);
-    host.ifPresent(it -> context.watch(context.spawn(wal.behavior(it.dataDir()), WAL)));
+    host.ifPresent(it -> context.watch(context.spawn(wal.behavior(it.keptWal().bytes()), WAL)));
     supervisor =
         context.spawn(Supervisor.create(node, host, wal::of, election, publisher), "supervisor");
     host.map(it ->

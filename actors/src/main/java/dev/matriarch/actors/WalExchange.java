@@ -5,7 +5,6 @@ import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
@@ -41,25 +40,23 @@ public final class WalExchange {
     this.peers = peers;
   }
 
-  /**
-   * The actor that serves the files of {@code dataDir}, and receives the answers for {@link #of}.
-   */
-  public Behavior<Command> behavior(Path dataDir) {
+  /** The actor that serves the {@code local} files, and receives the answers for {@link #of}. */
+  public Behavior<Command> behavior(WalBytes local) {
     return Behaviors.receiveMessage(command -> {
       switch (command) {
-        case Read read -> peers.apply(read.from()).ifPresent(it -> answer(read, dataDir, it));
+        case Read read -> peers.apply(read.from()).ifPresent(it -> answer(read, local, it));
         case Chunk chunk -> calls.answer(chunk.id(), chunk);
       }
       return Behaviors.same();
     });
   }
 
-  private static void answer(Read read, Path dataDir, ActorRef<Command> to) {
+  private static void answer(Read read, WalBytes local, ActorRef<Command> to) {
     BlockingWork.start(
         "wal-exchange",
         () ->
             Base64.getEncoder()
-                .encodeToString(WalBytes.in(dataDir).read(read.name(), read.offset())),
+                .encodeToString(local.read(read.name(), read.offset())),
         content -> to.tell(new Chunk(read.id(), content, Optional.empty())),
         failure -> to.tell(new Chunk(read.id(), "", Optional.of(failure.toString()))));
   }

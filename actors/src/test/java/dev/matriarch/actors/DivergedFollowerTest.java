@@ -114,7 +114,8 @@ class DivergedFollowerTest {
                 2,
                 () -> Optional.of(B),
                 () -> true,
-                _ -> {});
+                _ -> {},
+                () -> {});
 
     assertThat(result).isInstanceOf(Rewind.Result.Done.class);
     TestHost.eventually("c follows b", () -> hostC.answers("SELECT count(*) FROM t", "0"));

@@ -108,7 +108,7 @@ public final class TestAgent {
 
     public WalExchange exchangeWal(ActorTestKit kit, TestHost host) {
       var exchange = new WalExchange(host.name(), it -> Optional.ofNullable(exchanges.get(it)));
-      exchanges.put(host.name(), kit.spawn(exchange.behavior(host.dataDir())));
+      exchanges.put(host.name(), kit.spawn(exchange.behavior(host.postgres.keptWal().bytes())));
       return exchange;
     }
 

@@ -28,6 +28,7 @@ import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.UpstreamReload;
 import dev.matriarch.postgres.wal.ArchivedRanges;
 import dev.matriarch.postgres.wal.BacklogStart;
+import dev.matriarch.postgres.wal.KeptWalFiles;
 import dev.matriarch.postgres.wal.UnarchivedWal;
 import dev.matriarch.postgres.wal.WalOrigin;
 import dev.matriarch.postgres.wal.WalRepair;
@@ -114,6 +115,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
       if (resources.mark().isOf(RebuildMark.Work.REWIND) && Files.exists(dataDir())) {
         new OwnFiles(dataDir()).putBack();
       }
+      keptWal().deleteUnlessNeeded(resources.mark());
       if (Files.exists(dataDir().resolve("PG_VERSION"))) {
         ConfLocation.of(settings()).find();
       }
@@ -141,6 +143,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   public UnarchivedWal unarchivedWal() {
     return new UnarchivedWal(dataDir(), agentDir(), resources.guardian().controlDir());
+  }
+
+  public KeptWalFiles keptWal() {
+    return new KeptWalFiles(dataDir(), resources.guardian().controlDir());
   }
 
   public ArchivedRanges archivedRanges(WalOrigin origin) {

@@ -22,11 +22,16 @@ public record UpstreamConnection(PostgresHost host) {
   PgConf.ServerRole role(
       Tools tools, DynamicSettings dynamic, Optional<Upstream> upstream, String applicationName) {
     var identity = new StandbyIdentity(host);
+    // The end of kept WAL is promised as the last position that this member has confirmed.
+    var name =
+        host.keptWal().mayExist()
+            ? IncarnationName.unconfirming(host.agent().name())
+            : applicationName;
     return upstream
         .<PgConf.ServerRole>map(it ->
             new PgConf.ServerRole.StandbyOf(
                 it.streams()
-                    ? Optional.of(identity.placed(tools, conninfo(dynamic, it, applicationName)))
+                    ? Optional.of(identity.placed(tools, conninfo(dynamic, it, name)))
                     : Optional.empty(),
                 slot(dynamic, it).filter(_ -> it.streams()),
                 it.limit()))

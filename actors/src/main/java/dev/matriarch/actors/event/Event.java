@@ -49,6 +49,7 @@ public record Event(String id, Instant at, Map<String, String> fields) {
     CONDITION_ENDED,
     REQUEST,
     REQUEST_REFUSED,
+    WAL_NOT_KEPT,
     SUBSCRIPTION_PROTECTED;
 
     private final String text = name().toLowerCase(Locale.ROOT);

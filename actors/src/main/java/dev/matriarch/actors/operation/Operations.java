@@ -1,5 +1,6 @@
 package dev.matriarch.actors.operation;
 
+import dev.matriarch.actors.event.Event;
 import dev.matriarch.backup.recovery.BackupBootstrap;
 import dev.matriarch.backup.recovery.EmptyClusterCheck;
 import dev.matriarch.config.SettingsWarnings;
@@ -84,6 +85,7 @@ public final class Operations {
 
   private final FenceWork fence;
   private final Function<NodeId, WalBytes> walOf;
+  private final WalKeeping keeping;
   private final RefusedRewinds refusedRewinds = new RefusedRewinds();
   private final FirstWalFile firstWalFile;
   private final ArchiveWaitWatch restores;
@@ -106,9 +108,11 @@ public final class Operations {
       NodeInbox inbox,
       Consumer<Guardian> watching,
       BooleanSupplier mayFollow,
-      Function<NodeId, WalBytes> walOf) {
+      Function<NodeId, WalBytes> walOf,
+      Consumer<Event> events) {
     this.host = host;
     this.walOf = walOf;
+    keeping = new WalKeeping(host, events);
     comparison = new WalComparison(host);
     promotion = new Promotion(host);
     this.watching = watching;
@@ -140,7 +144,10 @@ public final class Operations {
       case Decision.StartStandby _, Decision.Rewind _, Decision.Configure _ ->
           () -> notingStandby(work.get());
       case Decision.Clone _, Decision.CloneFromBackup _ ->
-          () -> notingStandby(filling(Operation.CLONE, work));
+          () -> {
+            keeping.deleteIfObsolete(node);
+            return notingStandby(filling(Operation.CLONE, work));
+          };
       case Decision.Initialise _ -> () -> filling(Operation.INITDB, work);
       case Decision.Restore _ -> () -> filling(Operation.CUSTOM_BOOTSTRAP, work);
       case Decision.CompareWal _ -> () -> fence.afterComparison(node, work.get());
@@ -302,7 +309,7 @@ public final class Operations {
         var fits = wanted.ofLeader() && wanted.method() != Decision.Clone.Method.DELTA;
         yield () ->
             repository
-                .attempt(wanted, node, () -> fits ? Optional.empty() : rebuild.refusal(against))
+                .attempt(wanted, node, () -> fits ? Optional.empty() : refusalOfClone(against))
                 .orElseGet(clone);
       }
       case Decision.CloneFromBackup _ -> {
@@ -326,6 +333,11 @@ public final class Operations {
           Decision.Resign _ ->
           throw new IllegalStateException("no operation: " + decision);
     };
+  }
+
+  private Optional<OperationResult> refusalOfClone(OperationResult.Against against) {
+    var refusal = rebuild().refusal(against);
+    return refusal.isPresent() && keeping.makeRoomForClone() ? rebuild().refusal(against) : refusal;
   }
 
   public Supplier<OperationResult> stop(StopMode mode, NodeState node) {
@@ -439,7 +451,15 @@ public final class Operations {
                 OperationResult.of(Operation.FETCH, OperationResult.addressUnknown(fetch.from())));
   }
 
+  /** With its ID the data confirms commits again, which kept WAL would not have. */
   private OperationResult takeIncarnation(long number) {
+    try {
+      host.keptWal().delete();
+    } catch (IOException e) {
+      return OperationResult.of(
+          Operation.TAKE_INCARNATION,
+          new Outcome.Failed("could not delete %s: %s".formatted(host.keptWal().directory(), e)));
+    }
     var written = host.incarnationFile().write(number);
     return new OperationResult(
         Operation.TAKE_INCARNATION,
@@ -513,7 +533,7 @@ public final class Operations {
         upstream
             .map(it ->
                 refusedRewinds.after(
-                    rebuild.rewind(dynamic, it, timeline, leader::get, mayFollow, watching),
+                    rebuild.rewind(dynamic, it, timeline, leader::get, mayFollow, watching, () -> keeping.beforeRewind(node, it)),
                     new RewindLogin(it.logins(host.agent(), dynamic), it.postgres()),
                     node.term(),
                     HostClock.now()))

@@ -96,7 +96,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       int timeline,
       Supplier<Optional<NodeId>> leads,
       BooleanSupplier mayFollow,
-      Consumer<Guardian> watching) {
+      Consumer<Guardian> watching,
+      Rewind.Precaution precaution) {
     return switch (host.resources().tools().find()) {
       case PostgresInstallation.Search.Missing(var reason) -> new Rewind.Result.TryAgain(reason);
       case PostgresInstallation.Search.Found(var tools) -> {
@@ -124,7 +125,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
             new Rewind.Source(
                 leader.postgres(), role, timeline, dynamic.standbyCluster().isPresent());
         var result =
-            rewind.from(source, watch("pg_rewind from", leader, leader, leads, Optional::empty));
+            rewind.from(source, watch("pg_rewind from", leader, leader, leads, Optional::empty), precaution);
         yield result instanceof Rewind.Result.Done
                 && rebuilt(tools, dynamic, leader, leads, mayFollow, watching)
                     instanceof Outcome.Failed(var reason)

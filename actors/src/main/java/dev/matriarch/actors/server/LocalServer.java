@@ -150,7 +150,7 @@ public final class LocalServer {
     current =
         new CurrentOperation(
             context, inbox, it -> reports.accept(new JobReport.OperationEnded(it)));
-    operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf);
+    operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf, events);
     rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
     commitSettings = new CommitSettingsWatch(host, problems, events);

@@ -16,6 +16,7 @@ import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -90,7 +91,7 @@ public final class Probe {
   private Behavior<Command> begin(Look look, Consumer<Observation> watcher) {
     return Behaviors.setup(context -> {
       var self = context.getSelf();
-      BackgroundTask.start("probe", () -> self.tell(new Looked(look(look))));
+      BackgroundTask.start("probe", () -> self.tell(new Looked(look(look).keeping(keptWal()))));
       return looking(watcher, Optional.empty());
     });
   }
@@ -167,6 +168,22 @@ public final class Probe {
         seen instanceof Seen.NoData none && !none.remains()
             ? Optional.empty()
             : host.resources().mark().ahead());
+  }
+
+  /** A copy that cannot be read is deleted, because it would keep the member from confirming. */
+  private Optional<KeptWal> keptWal() {
+    var files = host.keptWal();
+    try {
+      return files.read();
+    } catch (IOException unreadable) {
+      try {
+        files.delete();
+        LOG.warn("deleted the copy of WAL in {}: {}", files.directory(), unreadable.toString());
+      } catch (IOException e) {
+        LOG.debug("could not delete {}: {}", files.directory(), e.toString());
+      }
+      return Optional.empty();
+    }
   }
 
   /** Returns why the ID could not be read. */

@@ -106,8 +106,17 @@ public record Rewind(
    */
   public record Source(Endpoint server, Credentials role, int timeline, boolean mayBeStandby) {}
 
-  /** Runs the rewind. If it is canceled, the directory is either unchanged or unusable. */
-  public Result from(Source source, SourceWatch watch) {
+  /** Work that needs the data as it was. Its failure postpones the rewind. */
+  public interface Precaution {
+    void take() throws IOException;
+  }
+
+  /**
+   * Runs the rewind. If it is canceled, the directory is either unchanged or unusable.
+   *
+   * @param precaution is taken once the source is ready, before anything changes
+   */
+  public Result from(Source source, SourceWatch watch, Precaution precaution) {
     if (mark.isSet()) {
       return new Result.Broken("%s is incomplete: %s".formatted(dataDir, mark.describe()));
     }
@@ -131,6 +140,7 @@ public record Rewind(
     var own = new OwnFiles(dataDir);
     try (var passFile = SecretFile.passFile(agentDir, source.server(), source.role(), osUser);
         Closeable _ = own::removeUnused) {
+      precaution.take();
       own.prepare();
       mark.set(RebuildMark.Work.REWIND, dataDir);
       var incarnation = IncarnationFile.contentOf(dataDir);

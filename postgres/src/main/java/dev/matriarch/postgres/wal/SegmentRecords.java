@@ -68,7 +68,7 @@ public final class SegmentRecords {
   }
 
   /** Skips the rest of a record that began before the page of this header. */
-  private static long firstRecord(ByteBuffer header, WalFormat format) {
+  static long firstRecord(ByteBuffer header, WalFormat format) {
     var at = header.getLong(WalFormat.ADDRESS_AT);
     var continues = (header.getShort(WalFormat.FLAGS_AT) & WalFormat.CONTINUES) != 0;
     var rest = continues ? header.getInt(WalFormat.REMAINING_AT) : 0;

@@ -20,11 +20,15 @@ public interface WalBytes {
 
   /** The files of a local data directory. */
   static WalBytes in(Path dataDir) {
+    return ofDirectory(dataDir.resolve("pg_wal"));
+  }
+
+  static WalBytes ofDirectory(Path directory) {
     return (name, offset) -> {
       if (!WalFormat.FILE_NAME.matcher(name).matches() || offset < 0) {
         throw new IOException("invalid WAL file name or offset");
       }
-      var path = dataDir.resolve("pg_wal").resolve(name);
+      var path = directory.resolve(name);
       try (var file = Files.newByteChannel(path, LinkOption.NOFOLLOW_LINKS)) {
         return Channels.newInputStream(file.position(offset)).readNBytes(CHUNK);
       }

@@ -115,7 +115,7 @@ class LoginTriggerTest {
 
     assertThat(
             assertTimeoutPreemptively(
-                PATIENCE, () -> rewind.from(source, PgFixture.watch(host.endpoint()))))
+                PATIENCE, () -> rewind.from(source, PgFixture.watch(host.endpoint()), () -> {})))
         .isInstanceOf(Rewind.Result.NotRequired.class);
   }
 

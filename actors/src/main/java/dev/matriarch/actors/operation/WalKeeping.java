@@ -38,12 +38,15 @@ record WalKeeping(PostgresHost host, Consumer<Event> events) {
     var began = System.nanoTime();
     try {
       var from = wanted.get().from().orElse(Lsn.ZERO);
-      var kept = host.keptWal().keep(wanted.get().incarnation(), history, from);
+      var copied = host.keptWal().keep(wanted.get().incarnation(), history, from);
       LOG.info(
           "copied the WAL up to {} to {}, because a failover may still need it; took {} ms",
-          kept.end(),
+          copied.wal().end(),
           host.keptWal().directory(),
           Duration.ofNanos(System.nanoTime() - began).toMillis());
+      if (copied.lacksRoom()) {
+        report("has kept only part of its WAL before the rewind: not enough disk space");
+      }
     } catch (IOException e) {
       if (Thread.currentThread().isInterrupted()) {
         throw e;

@@ -68,6 +68,9 @@ public final class Probe {
   /** The generation ID that was last read from the data directory. */
   private Optional<Long> generation = Optional.empty();
 
+  /** As last read. */
+  private Optional<KeptWal> kept = Optional.empty();
+
   /** From the request in progress. */
   private Optional<Long> proposed = Optional.empty();
 
@@ -91,7 +94,7 @@ public final class Probe {
   private Behavior<Command> begin(Look look, Consumer<Observation> watcher) {
     return Behaviors.setup(context -> {
       var self = context.getSelf();
-      BackgroundTask.start("probe", () -> self.tell(new Looked(look(look).keeping(keptWal()))));
+      BackgroundTask.start("probe", () -> self.tell(new Looked(look(look).keeping(readKeptWal()))));
       return looking(watcher, Optional.empty());
     });
   }
@@ -170,20 +173,13 @@ public final class Probe {
             : host.resources().mark().ahead());
   }
 
-  /** A copy that cannot be read is deleted, because it would keep the member from confirming. */
-  private Optional<KeptWal> keptWal() {
-    var files = host.keptWal();
+  private Optional<KeptWal> readKeptWal() {
     try {
-      return files.read();
-    } catch (IOException unreadable) {
-      try {
-        files.delete();
-        LOG.warn("deleted the copy of WAL in {}: {}", files.directory(), unreadable.toString());
-      } catch (IOException e) {
-        LOG.debug("could not delete {}: {}", files.directory(), e.toString());
-      }
-      return Optional.empty();
+      kept = host.keptWal().read();
+    } catch (IOException e) {
+      LOG.debug("could not read {}: {}", host.keptWal().directory(), e.toString());
     }
+    return kept;
   }
 
   /** Returns why the ID could not be read. */

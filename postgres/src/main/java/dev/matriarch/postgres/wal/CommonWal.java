@@ -3,6 +3,7 @@ package dev.matriarch.postgres.wal;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;
+import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,8 +17,9 @@ import java.util.Optional;
  *
  * @param end where the two diverge, which is the end of a record
  * @param files the history files, then consecutive segments of which the last is cut at {@code end}
+ * @param lacksRoom earlier segments were left out, because their copies would not fit
  */
-record CommonWal(Position end, List<Part> files, int segmentBytes) {
+record CommonWal(Position end, List<Part> files, boolean lacksRoom) {
   /** The first {@code bytes} of {@code source}, which a standby requests as {@code name}. */
   record Part(String name, Path source, long bytes) {}
 
@@ -25,8 +27,9 @@ record CommonWal(Position end, List<Part> files, int segmentBytes) {
    * Finds the files of a stopped server, and validates their records.
    *
    * @param from where to begin, if the segments reach back that far
+   * @param freeBytes of the disk to which they are to be copied
    */
-  static CommonWal find(Path dataDir, TimelineHistory leader, Lsn from) throws IOException {
+  static CommonWal find(Path dataDir, TimelineHistory leader, Lsn from, long freeBytes) throws IOException {
     var scan = new WalFiles(dataDir).scan(Optional.empty());
     var local = scan.lineage();
     var format = scan.format();
@@ -40,20 +43,24 @@ record CommonWal(Position end, List<Part> files, int segmentBytes) {
         files.add(new Part(WalName.history(timeline), file, Files.size(file)));
       }
     }
-    if (from.bytes() < fork) {
-      var first = firstSegment(local, format, from.bytes(), fork);
-      validate(local, format, first, fork);
-      for (var at = first; at < fork; at += size) {
-        var bytes = Math.min(size, fork - at);
-        var name = WalName.segment(local.timelineOf(at + bytes - 1), at, size);
-        files.add(new Part(name, local.fileOf(at), bytes));
-      }
+    if (from.bytes() >= fork) {
+      return new CommonWal(end, files, false);
     }
-    return new CommonWal(end, files, size);
-  }
-
-  long bytes() {
-    return files.stream().mapToLong(Part::bytes).sum();
+    var first = format.segmentOf(fork - 1);
+    if (!fits(fork - first, freeBytes, format)) {
+      throw new IOException("not enough disk space (%d MB are free)".formatted(freeBytes >> 20));
+    }
+    while (wantsPrevious(local, format, first, from.bytes())
+        && fits(fork - first + size, freeBytes, format)) {
+      first -= size;
+    }
+    validate(local, format, first, fork);
+    for (var at = first; at < fork; at += size) {
+      var bytes = Math.min(size, fork - at);
+      var name = WalName.segment(local.timelineOf(at + bytes - 1), at, size);
+      files.add(new Part(name, local.fileOf(at), bytes));
+    }
+    return new CommonWal(end, files, wantsPrevious(local, format, first, from.bytes()));
   }
 
   /** Where the first of the two leaves the newest timeline that both have. */
@@ -76,18 +83,18 @@ record CommonWal(Position end, List<Part> files, int segmentBytes) {
   }
 
   /** A standby resumes at the start of a record, which may be in an earlier segment. */
-  private static long firstSegment(RecoverySegments local, WalFormat format, long from, long fork)
-      throws IOException {
-    var first = format.segmentOf(fork - 1);
-    while (Files.exists(local.fileOf(first - 1))
-        && (first > from || firstRecord(local, format, first) > Math.max(from, start(first)))) {
-      first -= format.segmentBytes();
-    }
-    return first;
+  private static boolean wantsPrevious(
+      RecoverySegments local, WalFormat format, long segment, long from) throws IOException {
+    return Files.exists(local.fileOf(segment - 1))
+        && (segment > from
+            || firstRecord(local, format, segment)
+                > Math.max(from, segment + WalFormat.SEGMENT_HEADER));
   }
 
-  private static long start(long segment) {
-    return segment + WalFormat.SEGMENT_HEADER;
+  /** The voter state is on the same disk as the copy, and the rewind may need that disk too. */
+  private static boolean fits(long bytes, long freeBytes, WalFormat format) {
+    var left = new WalSpace(freeBytes - bytes, format.segmentBytes());
+    return left.hasAmpleSpace() && bytes <= left.retainableBytes();
   }
 
   private static void validate(RecoverySegments local, WalFormat format, long first, long fork)

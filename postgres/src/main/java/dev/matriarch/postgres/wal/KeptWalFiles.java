@@ -6,7 +6,6 @@ import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.KeptWal;
-import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -30,13 +29,24 @@ public record KeptWalFiles(Path dataDir, Path controlDir) {
   private static final Pattern END =
       Pattern.compile("([0-9a-f]{16}) ([0-9]{1,9}):([0-9A-F]{1,8}/[0-9A-F]{1,8})\n");
 
+  /**
+   * A complete copy.
+   *
+   * @param lacksRoom earlier WAL was wanted too, but the disk has no room for it
+   */
+  public record Copied(KeptWal wal, boolean lacksRoom) {}
+
   public Path directory() {
     return controlDir.resolve("kept-wal");
   }
 
   /** Whether a copy may be promised; also if an I/O error hides that. */
   public boolean mayExist() {
-    return !Files.notExists(end());
+    try {
+      return read().isPresent();
+    } catch (IOException _) {
+      return true;
+    }
   }
 
   /** Empty without a complete copy. */
@@ -44,7 +54,7 @@ public record KeptWalFiles(Path dataDir, Path controlDir) {
     try {
       var fields = END.matcher(Files.readString(end(), StandardCharsets.ISO_8859_1));
       if (!fields.matches()) {
-        throw new IOException(end() + " is damaged");
+        return Optional.empty();
       }
       var end = new Position(Integer.parseInt(fields.group(2)), Lsn.parse(fields.group(3)));
       return Optional.of(new KeptWal(HexFormat.fromHexDigitsToLong(fields.group(1)), end));
@@ -58,16 +68,15 @@ public record KeptWalFiles(Path dataDir, Path controlDir) {
    * An existing copy of the same data stays, because a rewind may have changed the data since.
    *
    * @param from where to begin, if {@code pg_wal} reaches back that far
-   * @throws IOException if there is no room or the WAL is damaged; no copy remains then
+   * @throws IOException if not even one segment fits, or the WAL is damaged; no copy remains then
    */
-  public KeptWal keep(long incarnation, TimelineHistory leader, Lsn from) throws IOException {
+  public Copied keep(long incarnation, TimelineHistory leader, Lsn from) throws IOException {
     var existing = read().filter(it -> it.incarnation() == incarnation);
     if (existing.isPresent()) {
-      return existing.get();
+      return new Copied(existing.get(), false);
     }
     delete();
-    var wal = CommonWal.find(dataDir, leader, from);
-    requireRoom(wal);
+    var wal = CommonWal.find(dataDir, leader, from, Files.getFileStore(controlDir).getUsableSpace());
     try {
       Files.createDirectory(
           directory(),
@@ -83,18 +92,7 @@ public record KeptWalFiles(Path dataDir, Path controlDir) {
       delete();
       throw e;
     }
-    return new KeptWal(incarnation, wal.end());
-  }
-
-  /** The voter state is on this disk, and the rewind may need it too. */
-  private void requireRoom(CommonWal wal) throws IOException {
-    var free = Files.getFileStore(controlDir).getUsableSpace();
-    var left = new WalSpace(free - wal.bytes(), wal.segmentBytes());
-    if (!left.hasAmpleSpace() || wal.bytes() > left.retainableBytes()) {
-      throw new IOException(
-          "not enough disk space in %s for %d MB of WAL (%d MB are free)"
-              .formatted(controlDir, Math.ceilDiv(wal.bytes(), 1 << 20), free >> 20));
-    }
+    return new Copied(new KeptWal(incarnation, wal.end()), wal.lacksRoom());
   }
 
   private void copy(CommonWal.Part file) throws IOException {

@@ -65,11 +65,11 @@ class KeptWalTest {
     var history = fork(a, b, 3, 1);
     var files = filesOf(a);
 
-    var kept = files.keep(ID, history, Lsn.parse(inRecord));
+    var kept = files.keep(ID, history, Lsn.parse(inRecord)).wal();
     DurableFiles.deleteContent(a.dataDir());
 
     assertThat(kept).isEqualTo(new KeptWal(ID, new Position(1, history.forkOf(1).orElseThrow())));
-    assertThat(files.keep(ID, history, Lsn.ZERO)).as("a repeated rewind").isEqualTo(kept);
+    assertThat(files.keep(ID, history, Lsn.ZERO).wal()).as("a repeated rewind").isEqualTo(kept);
     files.deleteUnlessNeeded(a.mark());
     assertThat(files.read()).contains(kept);
     assertFetches(files, 3);
@@ -88,7 +88,7 @@ class KeptWalTest {
     var history = fork(b, d, 7, 2);
     var files = filesOf(b);
 
-    assertThat(files.keep(ID, history, Lsn.ZERO).end().timeline()).isEqualTo(2);
+    assertThat(files.keep(ID, history, Lsn.ZERO).wal().end().timeline()).isEqualTo(2);
     DurableFiles.deleteContent(b.dataDir());
 
     assertFetches(files, 7);
@@ -107,7 +107,7 @@ class KeptWalTest {
     assertThat(d.promote(1, 3)).isInstanceOf(Promote.Result.Promoted.class);
     var files = filesOf(b);
 
-    var kept = files.keep(ID, history(d, 3), behind.lsn());
+    var kept = files.keep(ID, history(d, 3), behind.lsn()).wal();
 
     assertThat(kept.end()).isEqualTo(new Position(1, history(b, 2).forkOf(1).orElseThrow()));
     assertFetches(files, 3);
@@ -138,17 +138,23 @@ class KeptWalTest {
 
   @Test
   void aCopyNeedsRoomToSpareAndIsVoidBesideConsistentDataAfterARestart() throws Exception {
-    a.execute("INSERT INTO t VALUES (2); SELECT pg_switch_wal()");
+    a.execute("SELECT pg_switch_wal()");
+    a.execute("INSERT INTO t VALUES (2)");
     var history = fork(a, b, 3, 1);
-    try (var disk = TestMount.at(a.home().resolve("small"), 260)) {
+    try (var disk = TestMount.at(a.home().resolve("small"), 250)) {
       var files = new KeptWalFiles(a.dataDir(), disk.path());
       assertThatIOException()
           .isThrownBy(() -> files.keep(ID, history, behind.lsn()))
           .withMessageContaining("not enough disk space");
       assertThat(disk.path()).isEmptyDirectory();
 
+      disk.resize(260);
+      assertThat(files.keep(ID, history, behind.lsn()).lacksRoom()).isTrue();
+      assertThat(Files.getFileStore(disk.path()).getUsableSpace()).isGreaterThan(256 << 20);
+      files.delete();
+
       disk.resize(400);
-      files.keep(ID, history, behind.lsn());
+      assertThat(files.keep(ID, history, behind.lsn()).lacksRoom()).isFalse();
       files.deleteUnlessNeeded(a.mark());
       assertThat(disk.path()).isEmptyDirectory();
     }

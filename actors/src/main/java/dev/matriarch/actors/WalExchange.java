@@ -54,9 +54,7 @@ public final class WalExchange {
   private static void answer(Read read, WalBytes local, ActorRef<Command> to) {
     BlockingWork.start(
         "wal-exchange",
-        () ->
-            Base64.getEncoder()
-                .encodeToString(local.read(read.name(), read.offset())),
+        () -> Base64.getEncoder().encodeToString(local.read(read.name(), read.offset())),
         content -> to.tell(new Chunk(read.id(), content, Optional.empty())),
         failure -> to.tell(new Chunk(read.id(), "", Optional.of(failure.toString()))));
   }

@@ -533,7 +533,14 @@ public final class Operations {
         upstream
             .map(it ->
                 refusedRewinds.after(
-                    rebuild.rewind(dynamic, it, timeline, leader::get, mayFollow, watching, () -> keeping.beforeRewind(node, it)),
+                    rebuild.rewind(
+                        dynamic,
+                        it,
+                        timeline,
+                        leader::get,
+                        mayFollow,
+                        watching,
+                        () -> keeping.beforeRewind(node, it)),
                     new RewindLogin(it.logins(host.agent(), dynamic), it.postgres()),
                     node.term(),
                     HostClock.now()))

@@ -125,7 +125,10 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
             new Rewind.Source(
                 leader.postgres(), role, timeline, dynamic.standbyCluster().isPresent());
         var result =
-            rewind.from(source, watch("pg_rewind from", leader, leader, leads, Optional::empty), precaution);
+            rewind.from(
+                source,
+                watch("pg_rewind from", leader, leader, leads, Optional::empty),
+                precaution);
         yield result instanceof Rewind.Result.Done
                 && rebuilt(tools, dynamic, leader, leads, mayFollow, watching)
                     instanceof Outcome.Failed(var reason)

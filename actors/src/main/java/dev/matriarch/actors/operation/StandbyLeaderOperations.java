@@ -135,7 +135,8 @@ record StandbyLeaderOperations(
           var upstream = Upstream.of(source, server.endpoint());
           var timeline = server.end().timeline();
           var result =
-              rebuild.rewind(node.dynamic(), upstream, timeline, leads, mayFollow, watching, () -> {});
+              rebuild.rewind(
+                  node.dynamic(), upstream, timeline, leads, mayFollow, watching, () -> {});
           var login = new RewindLogin(EffectiveLogins.configured(host.agent()), server.endpoint());
           return Operations.rewound(
               refusedRewinds.after(result, login, node.term(), HostClock.now()), against());

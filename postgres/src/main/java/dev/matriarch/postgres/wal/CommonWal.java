@@ -29,7 +29,8 @@ record CommonWal(Position end, List<Part> files, boolean lacksRoom) {
    * @param from where to begin, if the segments reach back that far
    * @param freeBytes of the disk to which they are to be copied
    */
-  static CommonWal find(Path dataDir, TimelineHistory leader, Lsn from, long freeBytes) throws IOException {
+  static CommonWal find(Path dataDir, TimelineHistory leader, Lsn from, long freeBytes)
+      throws IOException {
     var scan = new WalFiles(dataDir).scan(Optional.empty());
     var local = scan.lineage();
     var format = scan.format();

@@ -76,7 +76,8 @@ public record KeptWalFiles(Path dataDir, Path controlDir) {
       return new Copied(existing.get(), false);
     }
     delete();
-    var wal = CommonWal.find(dataDir, leader, from, Files.getFileStore(controlDir).getUsableSpace());
+    var wal =
+        CommonWal.find(dataDir, leader, from, Files.getFileStore(controlDir).getUsableSpace());
     try {
       Files.createDirectory(
           directory(),

@@ -469,6 +469,9 @@ class RewindTest {
                 OsUser.of(target.dataDir()),
                 target.dataDir(),
                 Duration.ofMinutes(1)))
-        .from(new Rewind.Source(source.endpoint(), PgFixture.REWIND, timeline, false), watch, () -> {});
+        .from(
+            new Rewind.Source(source.endpoint(), PgFixture.REWIND, timeline, false),
+            watch,
+            () -> {});
   }
 }

@@ -26,10 +26,10 @@ cluster:
 # Used only once, by the member that bootstraps the cluster. Later, use "matriarch edit-config".
 bootstrap:
   dcs:
-    # While a standby is available, a commit is acknowledged only once it is on two members.
+    # A commit is acknowledged only once it is on two members.
     synchronous_mode: quorum
-    # Without a standby: false acknowledges commits on the primary alone, and true blocks them.
-    synchronous_mode_strict: false
+    # If all standbys fail, after_first_standby blocks commits, and false acknowledges them on the primary alone.
+    synchronous_mode_strict: after_first_standby
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true

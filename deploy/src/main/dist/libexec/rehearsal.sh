@@ -48,9 +48,9 @@ make_rehearsal() {
 # The next port after $port that is free.
 take_port() { port=$(free_port $((port + 1))); }
 
-# A short lease keeps the installation short. A witness has no postgresql section.
+# A short lease keeps the installation short. A witness has no postgresql section, and its cluster is not strict.
 write_node() {
-  local edits=(-e '/^  dcs:/a\    ttl: 5')
+  local edits=(-e '/^  dcs:/a\    ttl: 5' -e 's/^\(    synchronous_mode_strict:\).*/\1 false/')
   [[ -z $cluster_tls ]] || edits+=(
     -e "/^cluster:/a\  $cluster_tls"
     -e "/^  parameters:/a\    ssl: 'on'\n    ssl_cert_file: $folder/member.crt\n    ssl_key_file: $folder/member.key"

@@ -323,7 +323,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       return;
     }
     restarting = Optional.of(reply);
-    server.restart(request, view.get(), replyAs(Restarted::new));
+    server.restart(request, view.get(), () -> view().orElse(view.get()), replyAs(Restarted::new));
   }
 
   /** Empty if this member is the leader, or if there is none. */

@@ -62,7 +62,8 @@ bootstrap:
                                      # default: ttl
     synchronous_mode: quorum         # quorum: any standby can confirm a commit; on: only selected standbys;
                                      # off: asynchronous, so a failover can lose the latest commits
-    synchronous_mode_strict: false   # true: block commits while no synchronous standby is available
+    synchronous_mode_strict: after_first_standby  # block commits if all standbys fail; true: also before the
+                                     # first one; false: never, which suits two members and a witness
     synchronous_catchup_timeout: 15  # without strict mode: how long commits wait for a standby that is catching up
     synchronous_node_count: 1        # number of standbys that must confirm each commit
     maximum_lag_on_syncnode: -1      # maximum lag of a synchronous standby behind the best one; -1: no limit

@@ -19,7 +19,7 @@ class SystemUpgradeTest {
 
   @Test
   void upgradedStandbysStayAsideAndTheIndexesAreReportedUntilTheyAreRebuilt() throws IOException {
-    try (var cluster = TestCluster.inQuorumMode("system-upgrade", 3)) {
+    try (var cluster = TestCluster.inQuorumMode("system-upgrade", 3, "synchronous_mode_strict", "after_first_standby")) {
       cluster.startAll();
       var old = cluster.awaitHealthy();
       cluster.awaitQuorum(old, 2);
@@ -52,11 +52,11 @@ class SystemUpgradeTest {
         old.operate("restart", "--force", "trial", standby.name());
         old.execute("INSERT INTO names VALUES ('%s')".formatted(standby));
         assertThat(standby.rest().get("/replica").status()).isEqualTo(503);
+        old.operate("maintenance", standby.name(), "off");
+        cluster.awaitQuorum(old, 2);
       }
 
       var next = standbys.getFirst();
-      standbys.forEach(it -> old.operate("maintenance", it.name(), "off"));
-      cluster.awaitQuorum(old, 2);
       for (var standby : standbys) {
         cluster.await(
             "the bar of " + standby,

@@ -49,7 +49,8 @@ public record Event(String id, Instant at, Map<String, String> fields) {
     CONDITION_ENDED,
     REQUEST,
     REQUEST_REFUSED,
-    SUBSCRIPTION_PROTECTED;
+    SUBSCRIPTION_PROTECTED,
+    COMMITS_UNREPLICATED;
 
     private final String text = name().toLowerCase(Locale.ROOT);
   }

@@ -121,7 +121,7 @@ final class RepositoryRebuild {
         CloneRules.isAwaited(
             node.self(),
             node.readings().tags(),
-            node.dynamic().synchronous(),
+            node.dynamic().synchronous().requiresStandby(node.record()),
             node.members().all().values());
     return CloneRules.method(
         clone, settings.get(), new CloneRules.View(data, wasInVain, hasScripts, error, isAwaited));

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.EtcdMemberPolicy;
+import dev.matriarch.protocol.operator.LastStandby;
 import dev.matriarch.protocol.operator.MemberPolicy;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.RemovalPolicy;
@@ -46,6 +47,7 @@ public record MemberRequests(
       reply.accept(
           policy
               .obstacle(request)
+              .or(() -> lastStandby(request))
               .or(() -> routingClash(request))
               .orElseGet(() -> done(policy.members(request))));
       return;
@@ -59,6 +61,7 @@ public record MemberRequests(
     var done = done(policy.members(request));
     policy
         .obstacle(request)
+        .or(() -> lastStandby(request))
         .or(() -> routingClash(request))
         .or(() -> Optional.of(done).filter(_ -> request.dryRun()))
         .ifPresentOrElse(
@@ -66,6 +69,14 @@ public record MemberRequests(
             () ->
                 propose.accept(
                     change, it -> reply.accept(MemberPolicy.answer(request.member(), it, done))));
+  }
+
+  private Optional<OperatorAnswer> lastStandby(MemberRequest request) {
+    return request.kind() == MemberRequest.Kind.REMOVE ? lastStandby(request.member()) : Optional.empty();
+  }
+
+  private Optional<OperatorAnswer> lastStandby(NodeId member) {
+    return new LastStandby(view).ofRemoval(member).map(OperatorAnswer::notPossible);
   }
 
   private Optional<OperatorAnswer> routingClash(MemberRequest request) {
@@ -86,7 +97,7 @@ public record MemberRequests(
    * do.
    */
   public void remove(NodeId member, Consumer<OperatorAnswer> reply) {
-    var obstacle = RemovalPolicy.obstacle(member, view);
+    var obstacle = RemovalPolicy.obstacle(member, view).or(() -> lastStandby(member));
     if (obstacle.isPresent()) {
       reply.accept(obstacle.get());
       return;

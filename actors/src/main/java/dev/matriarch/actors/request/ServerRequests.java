@@ -7,6 +7,7 @@ import dev.matriarch.postgres.Precheck;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.backup.DeltaRules;
 import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.operator.LastStandby;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.RestartPolicy;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -20,7 +21,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** An operator's requests about the local server. The supervisor restarts or reinitializes it. */
@@ -29,6 +32,8 @@ public record ServerRequests(
     BiConsumer<Duration, ActorRef<OperatorAnswer>> beginRestart,
     Rebuilder rebuilder) {
   private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration OTHER_STANDBY_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LOOK_EVERY = Duration.ofMillis(50);
 
   /** Begins a reinitialization unless one is in progress, and answers. */
   public interface Rebuilder {
@@ -36,13 +41,41 @@ public record ServerRequests(
         NodeTask task, boolean force, OperatorAnswer started, ActorRef<OperatorAnswer> replyTo);
   }
 
-  public void restart(RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
+  /**
+   * Waits briefly for another synchronous standby, because a restart of several members comes here
+   * before the previous one is streaming.
+   */
+  public void restart(
+      RestartRequest request, NodeView view, Supplier<NodeView> latest, ActorRef<OperatorAnswer> replyTo) {
     var obstacle =
         RestartPolicy.obstacle(request.conditions(), view.self(), view.self().serverVersion());
     if (obstacle.isPresent()) {
       replyTo.tell(obstacle.get());
-      return;
+    } else if (lastStandby(view).isEmpty()) {
+      restartIfItStarts(request, view, replyTo);
+    } else {
+      Precheck.begin(
+          "standby-check",
+          () -> awaitOtherStandby(latest),
+          refusal ->
+              refusal.ifPresentOrElse(
+                  it -> replyTo.tell(failed(it)), () -> restartIfItStarts(request, latest.get(), replyTo)));
     }
+  }
+
+  private static Optional<String> awaitOtherStandby(Supplier<NodeView> latest) {
+    var until = System.nanoTime() + OTHER_STANDBY_TIMEOUT.toNanos();
+    while (lastStandby(latest.get()).isPresent() && System.nanoTime() - until < 0) {
+      LockSupport.parkNanos(LOOK_EVERY.toNanos());
+    }
+    return lastStandby(latest.get());
+  }
+
+  private static Optional<String> lastStandby(NodeView view) {
+    return new LastStandby(view).ofRestart(view.self().node());
+  }
+
+  private void restartIfItStarts(RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
     Runnable begin = () -> beginRestart.accept(request.timeout().orElse(RESTART_TIMEOUT), replyTo);
     if (host.isEmpty() || view.self().state() != PgState.RUNNING) {
       begin.run();
@@ -66,7 +99,8 @@ public record ServerRequests(
     var leader = view.leader().flatMap(it -> Optional.ofNullable(view.members().get(it)));
     var obstacle =
         RestartPolicy.obstacleToRebuild(
-            self, leader, self.state() == PgState.CREATING_REPLICA, request.force());
+            self, leader, self.state() == PgState.CREATING_REPLICA, request.force())
+            .or(() -> new LastStandby(view).ofAbsence(self.node()).map(ServerRequests::failed));
     if (obstacle.isPresent()) {
       replyTo.tell(obstacle.get());
       return;

@@ -17,6 +17,7 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.EncryptionRules;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.operator.LastStandby;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.SitePolicy;
@@ -145,6 +146,11 @@ public record SettingsWork(
     var hasPgBouncer =
         known.members().values().stream().anyMatch(it -> !it.poolers().orElse(List.of()).isEmpty());
     review.unusablePools(hosts.size(), hasPgBouncer).ifPresent(all::add);
+    review.after().maintenance().stream()
+        .filter(it -> !review.before().maintenance().contains(it))
+        .flatMap(it -> new LastStandby(known, review.after()).ofAbsence(it).stream())
+        .findFirst()
+        .ifPresent(all::add);
     all.addAll(new VerificationChecks(host, known).refusals(review));
     EncryptionRules.of(known)
         .refusal(review.before().backup(), review.after().backup())

@@ -82,7 +82,8 @@ public final class LocalServer {
       Optional<ArchiveBacklog> archiveBacklog,
       Optional<ArchiveRepair> archiveRepair,
       Optional<BackupReport> backup,
-      VolumeWatch.Found files) {
+      VolumeWatch.Found files,
+      long periodsAlone) {
     public static final Upkeep NONE =
         new Upkeep(
             false,
@@ -91,7 +92,7 @@ public final class LocalServer {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            VolumeWatch.Found.NONE);
+            VolumeWatch.Found.NONE, 0);
   }
 
   private final PostgresHost host;
@@ -158,7 +159,7 @@ public final class LocalServer {
     collations = new CollationWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
     identity = new StandbyIdentityWatch(host, problems);
-    sync = new SyncKeeper(host, problems, reports);
+    sync = new SyncKeeper(host, problems, reports, events);
     writes = new WriteAttempts(host, inbox);
     ahead = new AheadWatch(host, inbox, problems);
     stalls = new StallWatch(host, inbox, problems);
@@ -365,6 +366,6 @@ public final class LocalServer {
         archive.backlog(),
         unarchived.look(node, archive.backlog(), now),
         BackupReport.of(backup, tests, recoveryNote.look(node)),
-        disks.look(now));
+        disks.look(now), sync.periodsAlone());
   }
 }

@@ -1,11 +1,13 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.event.Event;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.lifecycle.state.HostObservations;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -13,8 +15,11 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.sync.SyncRules;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.protocol.sync.SyncStep;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -30,13 +35,17 @@ public final class SyncKeeper {
   private final SyncSettingWriter writer;
   private final Problems problems;
   private final Consumer<? super JobReport.SyncWorkEnded> reports;
+  private final Consumer<Event> events;
+  private boolean isAlone;
+  private long periodsAlone;
   private Optional<SyncStep> last = Optional.empty();
   private Duration lastSince = Duration.ZERO;
   private String logged = "";
   private Optional<String> lastProblem = Optional.empty();
 
   public SyncKeeper(
-      PostgresHost host, Problems problems, Consumer<? super JobReport.SyncWorkEnded> reports) {
+      PostgresHost host, Problems problems, Consumer<? super JobReport.SyncWorkEnded> reports, Consumer<Event> events) {
+    this.events = events;
     this.problems = problems;
     writer = host.resources().syncSetting();
     this.reports = reports;
@@ -48,7 +57,32 @@ public final class SyncKeeper {
       logged = "";
     }
     var ours = SyncRules.dependsOnOwner(node) && writer.isManaged();
-    return new HostObservations.Sync(writer.state(), writer.isWatching(), ours, writer.standbys());
+    var state = writer.state();
+    noteCommitsAlone(node, state);
+    return new HostObservations.Sync(state, writer.isWatching(), ours, writer.standbys());
+  }
+
+  /** How often this primary has begun to commit without a standby in synchronous mode. */
+  public long periodsAlone() {
+    return periodsAlone;
+  }
+
+  /** However short the period is: one process without a standby releases all waiting commits. */
+  private void noteCommitsAlone(NodeState node, SyncState state) {
+    var wasAlone = isAlone;
+    isAlone =
+        node.holdsLease()
+            && node.dynamic().synchronous().mode() != SyncMode.OFF
+            && node.postgres().primary().isPresent()
+            && state.observed()
+            && state.possible().stream().anyMatch(it -> it.names().isEmpty());
+    if (isAlone && !wasAlone) {
+      periodsAlone++;
+      logged = SyncText.ALONE;
+      LOG.warn(SyncText.ALONE);
+      events.accept(
+          Event.of(Instant.now(), Event.Kind.COMMITS_UNREPLICATED, Severity.WARNING, node.self(), SyncText.ALONE));
+    }
   }
 
   public void perform(NodeEffect.OnSync effect, NodeState node, Duration now) {

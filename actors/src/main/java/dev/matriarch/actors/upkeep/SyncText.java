@@ -10,6 +10,9 @@ import org.slf4j.event.Level;
 
 /** The log messages about synchronous replication. */
 final class SyncText {
+  static final String ALONE =
+      "no synchronous standby is available; commits are acknowledged without replication";
+
   private SyncText() {}
 
   /**
@@ -24,8 +27,7 @@ final class SyncText {
           case SyncSetting.Unset _ ->
               mode == SyncMode.OFF
                   ? "replication is asynchronous: synchronous_mode is off"
-                  : "no synchronous standby is available; commits are acknowledged without"
-                      + " replication";
+                  : ALONE;
           case SyncSetting.Held _ ->
               "no synchronous standby is available; commits are blocked until one connects";
           case SyncSetting.Members(var set, _) -> "synchronous standbys: " + members(set, leader);

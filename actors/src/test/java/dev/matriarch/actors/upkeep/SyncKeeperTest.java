@@ -101,6 +101,13 @@ class SyncKeeperTest {
     assertThat(keeper.problems()).isEmpty();
   }
 
+  @Test
+  void theTimeBeforeTheFirstStandbyIsOneEvent() throws Exception {
+    assertThat(settled().events)
+        .extracting(it -> it.get("kind"))
+        .containsExactly("commits_unreplicated");
+  }
+
   /** Commits must keep waiting for the standby as long as the record relies on that. */
   @Test
   void switchedOffTheRecordGoesFirst() throws Exception {

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.matriarch.actors.TestSystem;
+import dev.matriarch.actors.event.Event;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.condition.Problems;
@@ -58,6 +59,7 @@ final class TurnedKeeper {
   final PostgresHost host;
   final DrivenNode node;
   final Problems conditions = new Problems();
+  final List<Event> events = new ArrayList<>();
   private final Incarnation me;
   private final SyncKeeper keeper;
   private final BlockingQueue<JobReport.SyncWorkEnded> worked = new LinkedBlockingQueue<>();
@@ -72,7 +74,7 @@ final class TurnedKeeper {
   TurnedKeeper(TestHost of, Incarnation me) {
     this.me = me;
     host = SyncScene.agent(of);
-    keeper = new SyncKeeper(host, conditions, worked::add);
+    keeper = new SyncKeeper(host, conditions, worked::add, events::add);
 
     var members = Set.of(SyncScene.A.node(), SyncScene.B.node(), new NodeId("c"));
     node = TestSystem.node(me.node(), members, Map.of());

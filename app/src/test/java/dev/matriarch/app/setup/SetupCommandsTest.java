@@ -34,6 +34,7 @@ import dev.matriarch.protocol.backup.PgBackRestVersion;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.routing.pgbouncer.DatabasesFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -716,12 +717,17 @@ class SetupCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"'', false", "' --strict', true"})
-  void strictModeIsAnOption(String option, boolean strict) throws IOException {
-    succeeds("init main --dir ./c 192.0.2.1 192.0.2.2 192.0.2.3" + option);
+  @CsvSource({
+    "192.0.2.3, AFTER_FIRST_STANDBY",
+    "192.0.2.3 --strict, ALWAYS",
+    "--witness 192.0.2.3, OFF",
+    "--witness 192.0.2.3 --strict, ALWAYS"
+  })
+  void aClusterWithTwoStandbysIsStrict(String third, Strictness strict) throws IOException {
+    succeeds("init main --dir ./c 192.0.2.1 192.0.2.2 " + third);
 
-    assertThat(dynamic(written("node1")).synchronous().strict()).isEqualTo(strict);
-    assertThat(text("c/node1/matriarch.yml")).contains("on the primary alone");
+    assertThat(dynamic(written("node1")).synchronous().strictness()).isEqualTo(strict);
+    assertThat(text("c/node1/matriarch.yml")).contains("on the primary alone", "synchronous_mode_strict: ");
   }
 
   @ParameterizedTest

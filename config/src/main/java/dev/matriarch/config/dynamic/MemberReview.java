@@ -3,6 +3,7 @@ package dev.matriarch.config.dynamic;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.Strictness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,9 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
       }
       if (routing.poolPercent() > 0) {
         keys.add("pgbouncer.pool_percent");
+      }
+      if (settings.synchronous().strictness() == Strictness.AFTER_FIRST_STANDBY) {
+        keys.add(SynchronousKeys.STRICT + ": " + Strictness.DEFAULT_TEXT);
       }
     }
     return keys;

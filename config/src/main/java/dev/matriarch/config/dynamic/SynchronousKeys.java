@@ -4,6 +4,7 @@ import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.Placement;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -20,7 +21,7 @@ import java.util.function.Predicate;
 
 /**
  * The keys of synchronous replication in the dynamic configuration; names and meanings are
- * Patroni's, except for {@code synchronous_catchup_timeout}, and so is the default, off.
+ * Patroni's, except for {@code synchronous_catchup_timeout} and {@link Strictness#AFTER_FIRST_STANDBY}, and so is the default, off.
  */
 public final class SynchronousKeys {
   /** The hint for a member name that is not valid for a synchronous standby. */
@@ -30,12 +31,14 @@ public final class SynchronousKeys {
           .formatted(IncarnationName.NODE_MAX);
 
   public static final String MODE = "synchronous_mode";
+  public static final String STRICT = "synchronous_mode_strict";
 
   private static final int SYNCHRONOUS_TTL_SECONDS = 15;
-  private static final String STRICT = "synchronous_mode_strict";
-  private static final String NODE_COUNT = "synchronous_node_count";
+    private static final String NODE_COUNT = "synchronous_node_count";
   private static final String LAG = "maximum_lag_on_syncnode";
   private static final String CATCH_UP = "synchronous_catchup_timeout";
+
+  private static final String STRICT_VALUES = "true, false or " + Strictness.DEFAULT_TEXT;
 
   private static final String CROSS_SITE = "synchronous_cross_site";
   private static final String CROSS_SITE_VALUES =
@@ -53,8 +56,8 @@ public final class SynchronousKeys {
               "Specify off, on or quorum (false means off, true means on)."),
           new Key(
               STRICT,
-              value -> Quantity.truth(value).isPresent(),
-              "Specify true or false (on, off, yes and no are also accepted)."),
+              value -> strictness(value).isPresent(),
+              "Specify " + STRICT_VALUES + " (on, off, yes and no are also accepted)."),
           new Key(
               NODE_COUNT,
               value -> Quantity.integer(value).filter(count -> count >= 1).isPresent(),
@@ -91,13 +94,21 @@ public final class SynchronousKeys {
     return result;
   }
 
+  /**
+   * The {@code synchronous_mode_strict} of a new cluster with this many PostgreSQL servers. With
+   * two, any failure would block writes.
+   */
+  public static Object strictFor(long servers) {
+    return servers > 2 ? Strictness.DEFAULT_TEXT : false;
+  }
+
   /** The keys whose values protect commits better than their defaults would. */
   static List<String> enabledKeys(SyncPolicy policy) {
     if (policy.mode() == SyncMode.OFF) {
       return List.of();
     }
     var keys = new ArrayList<>(List.of(MODE));
-    if (policy.strict()) {
+    if (policy.strictness() != Strictness.OFF) {
       keys.add(STRICT);
     }
     if (policy.nodeCount() > 1) {
@@ -123,7 +134,7 @@ public final class SynchronousKeys {
     var lag = root.read(LAG, "no limit", "a size", Quantity::bytes).filter(bytes -> bytes > 0);
     return new SyncPolicy(
         mode.orElse(written.isPresent() ? SyncMode.QUORUM : SyncMode.OFF),
-        root.flag(STRICT, false),
+        root.read(STRICT, "false", STRICT_VALUES, SynchronousKeys::strictness).orElse(Strictness.OFF),
         root.integer(NODE_COUNT, 1, 1),
         lag.map(OptionalLong::of).orElseGet(OptionalLong::empty),
         SyncPolicy.GRACE_PERIOD,
@@ -151,6 +162,13 @@ public final class SynchronousKeys {
     return Arrays.stream(CrossSite.values())
         .filter(it -> it.text().equalsIgnoreCase(json.toString().strip()))
         .findFirst();
+  }
+
+  private static Optional<Strictness> strictness(Object json) {
+    if (json.toString().strip().equalsIgnoreCase(Strictness.DEFAULT_TEXT)) {
+      return Optional.of(Strictness.AFTER_FIRST_STANDBY);
+    }
+    return Quantity.truth(json).map(on -> on ? Strictness.ALWAYS : Strictness.OFF);
   }
 
   private static Optional<SyncMode> mode(Object json) {

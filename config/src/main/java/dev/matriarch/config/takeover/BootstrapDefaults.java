@@ -8,6 +8,8 @@ import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.protocol.sync.IncarnationName;
+import dev.matriarch.protocol.sync.Strictness;
+import dev.matriarch.protocol.sync.SyncMode;
 import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,7 +17,7 @@ import java.util.Map;
 
 /**
  * The defaults of a cluster that takes nothing over. They are written into its first dynamic
- * configuration, because in a stored one a missing {@code synchronous_mode} means off, and missing
+ * configuration, because in a stored one a missing {@code synchronous_mode} or {@code synchronous_mode_strict} means off, and missing
  * {@code pgbouncer.databases} mean all.
  */
 final class BootstrapDefaults {
@@ -37,7 +39,26 @@ final class BootstrapDefaults {
       quorum.put(SynchronousKeys.MODE, "quorum");
       dcs = settings.store().isPresent() ? quorum : SynchronousKeys.withLease(quorum);
     }
-    return new Takeover.Begin(settings.with(settings.bootstrap().withDcs(dcs)), List.of());
+    return new Takeover.Begin(
+        settings.with(settings.bootstrap().withDcs(withStrictness(settings, dcs))), List.of());
+  }
+
+  /**
+   * A file does not tell which members are witnesses, nor with etcd how many members there are, so
+   * the doubt favors the commits. With etcd in priority mode, strict mode would block a single
+   * member, and the operator has to choose.
+   */
+  private static Map<String, Object> withStrictness(AgentSettings settings, Map<String, Object> dcs) {
+    var mode = SynchronousKeys.policy(dcs).mode();
+    var usesEtcd = settings.store().isPresent();
+    if (mode == SyncMode.OFF || (usesEtcd && mode == SyncMode.PRIORITY)) {
+      return dcs;
+    }
+    var strict = new LinkedHashMap<>(dcs);
+    strict.putIfAbsent(
+        SynchronousKeys.STRICT,
+        usesEtcd ? Strictness.DEFAULT_TEXT : SynchronousKeys.strictFor(settings.cluster().members().size()));
+    return strict;
   }
 
   /** A PgBouncer for which no database is named pools none. */

@@ -118,7 +118,7 @@ class SynchronousKeysTest {
     assertThat(reading.warnings())
         .containsExactlyInAnyOrder(
             "synchronous_mode is not off, on or quorum: quorum is used instead, as the safe choice",
-            "synchronous_mode_strict is not true or false: the default, false, is used instead",
+            "synchronous_mode_strict is not true, false or after_first_standby: the default, false, is used instead",
             "synchronous_node_count is 0, below the minimum of 1: the minimum is used instead",
             "maximum_lag_on_syncnode is not a size: the default, no limit, is used instead");
   }

@@ -1,5 +1,6 @@
 package dev.matriarch.config.takeover;
 
+import static dev.matriarch.config.dynamic.SynchronousKeys.STRICT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
@@ -8,6 +9,7 @@ import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -113,6 +116,25 @@ final class TakeoverTest {
     assertThat(((Takeover.Begin) Takeover.of(settings())).settings().bootstrap().dcs())
         .containsEntry("synchronous_mode", "quorum")
         .containsAllEntriesOf(settings().bootstrap().dcs());
+  }
+
+  @Test
+  void newDataIsStrictWithThreeMembersAndExistingDataIsLeftAlone() throws IOException {
+    var at = settings().cluster().members().firstEntry().getValue();
+    var members = new TreeMap<>(settings().cluster().members());
+    members.put(new NodeId("node2"), at);
+    assertThat(first(settings().withMembers(members))).containsEntry(STRICT, false);
+
+    members.put(new NodeId("node3"), at);
+    var three = settings().withMembers(members);
+    assertThat(first(three)).containsEntry(STRICT, "after_first_standby");
+
+    Files.writeString(dataDir.resolve("PG_VERSION"), "17\n");
+    assertThat(first(three)).doesNotContainKey(STRICT);
+  }
+
+  private static Map<String, Object> first(AgentSettings file) {
+    return ((Takeover.Begin) Takeover.of(file)).settings().bootstrap().dcs();
   }
 
   @Test

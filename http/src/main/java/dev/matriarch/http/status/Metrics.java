@@ -220,6 +220,14 @@ final class Metrics {
         "matriarch_commits_unreplicated",
         "1 if this primary acknowledges commits without a standby although synchronous mode is on",
         Metrics::commitsAlone);
+    text.head(
+        "matriarch_unreplicated_periods_total",
+        "Number of times this primary began to acknowledge commits without a standby in synchronous mode",
+        "counter");
+    text.sample(
+        "matriarch_unreplicated_periods_total",
+        Map.of(),
+        Long.toString(snapshot.map(it -> it.view().detail().periodsAlone()).orElse(0L)));
     flag(
         "matriarch_second_site_missing",
         "1 if synchronous_cross_site asks for commits on two sites, and no synchronous standby is"
@@ -241,7 +249,7 @@ final class Metrics {
 
   private static boolean commitsAlone(NodeSnapshot node) {
     var view = node.view();
-    var policy = node.limits().synchronous();
+    var policy = node.limits().synchronous().under(view.record());
     return node.running()
         && view.self().role() == PgRole.PRIMARY
         && view.leader().equals(Optional.of(view.self().node()))

@@ -26,6 +26,7 @@ class MetricsTest {
           "patroni_xlog_location",
           "patroni_xlog_received_location",
           "patroni_xlog_replayed_location",
+          "matriarch_unreplicated_periods_total",
           "matriarch_suspicions_cleared_total",
           "matriarch_failovers_total");
 

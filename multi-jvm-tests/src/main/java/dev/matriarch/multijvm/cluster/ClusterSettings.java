@@ -28,7 +28,7 @@ public record ClusterSettings(
   }
 
   /**
-   * Asynchronous replication, fast failure detection, and servers that need little memory and disk.
+   * Asynchronous replication without strict mode, fast failure detection, and servers that need little memory and disk.
    *
    * @param lease the {@code ttl}, in whole seconds
    */
@@ -43,6 +43,8 @@ public record ClusterSettings(
                 "suspicion",
                 "0.5",
                 "synchronous_mode",
+                "false",
+                "synchronous_mode_strict",
                 "false")),
         new TreeMap<>(
             Map.of(

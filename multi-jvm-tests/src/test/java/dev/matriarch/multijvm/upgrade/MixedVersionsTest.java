@@ -35,7 +35,9 @@ class MixedVersionsTest {
       cluster.startAll();
       var current = cluster.awaitHealthy();
       var older = cluster.others(current).getFirst();
+      current.operate("edit-config", "--force", "-s", "synchronous_mode_strict=false");
       older.stop(TestCluster.TIMEOUT);
+      older.edit("strict: after_first_standby", "strict: false");
       older.setProgram(program);
       older.start();
       cluster.awaitHealthy();

@@ -9,8 +9,6 @@ import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.text.ProgressText;
-import dev.matriarch.protocol.sync.SyncMode;
-import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.util.Collection;
 import java.util.Optional;
@@ -90,9 +88,8 @@ public final class CloneRules {
    * @param members the reachable ones, whose status of this member may be outdated
    */
   public static boolean isAwaited(
-      NodeId self, Tags tags, SyncPolicy policy, Collection<MemberStatus> members) {
-    return policy.strict()
-        && policy.mode() != SyncMode.OFF
+      NodeId self, Tags tags, boolean requiresStandby, Collection<MemberStatus> members) {
+    return requiresStandby
         && tags.syncPriority() > 0
         && members.stream()
             .noneMatch(

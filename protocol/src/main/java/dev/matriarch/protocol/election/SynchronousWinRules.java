@@ -96,9 +96,6 @@ final class SynchronousWinRules {
    * itself. If the set was a single node, the winner replaces that node.
    */
   static SyncSet joined(Transition turn, SyncSet sync) {
-    if (sync.members().contains(turn.voter.incarnation())) {
-      return sync;
-    }
     if (sync.copies() == 1) {
       return alone(turn);
     }
@@ -110,7 +107,7 @@ final class SynchronousWinRules {
 
   /**
    * The set of a winner that has compared no WAL. After a major upgrade, the members that hold the
-   * converted data count from the start. Data that has replaced the cluster's in another way has a
+   * converted data count from the start, also if the winner is not among them. Data that has replaced the cluster's in another way has a
    * new ID, which the set does not name.
    */
   static SyncSet withoutComparison(Transition turn, ClusterRecord adopted) {
@@ -118,9 +115,9 @@ final class SynchronousWinRules {
     var holders = adopted.generation().map(Generation::holders).orElse(List.of());
     var isOfHolders =
         adopted.awaitsFirstLeader()
-            && sync.members().contains(turn.voter.incarnation())
+            && (sync.members().contains(turn.voter.incarnation()) || !sync.names(turn.self()))
             && sync.members().stream().allMatch(it -> holders.contains(it.node()));
-    return isOfHolders ? sync : alone(turn);
+    return isOfHolders ? joined(turn, sync) : alone(turn);
   }
 
   /** A set of this node alone, for when no other member is known to have its WAL. */

@@ -58,12 +58,15 @@ final class SyncKeys {
   /**
    * In priority mode, Patroni promotes a listed standby whatever the quorum, and perhaps to the
    * timeline that this leader has taken. After a forced failover the members may have lost their
-   * data.
+   * data. In quorum mode they stay unless all are gone, and commits would wait for them in vain.
    */
   private static boolean keepsMembers(RaceView view, SyncKey before) {
     return switch (view.timing().mode()) {
       case OFF -> false;
-      case QUORUM -> true;
+      case QUORUM ->
+          !CandidateCheck.isForced(view)
+              || view.memory().keys().members().keySet().stream()
+                  .anyMatch(it -> !it.equals(view.self()) && before.members().contains(it));
       case PRIORITY -> !view.mayHavePatroni(before) && !CandidateCheck.isForced(view);
     };
   }

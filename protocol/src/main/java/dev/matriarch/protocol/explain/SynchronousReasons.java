@@ -45,7 +45,7 @@ final class SynchronousReasons {
 
   private static String ofLeader(ExplanationFacts cluster, SyncSet set) {
     if (set.copies() == 1) {
-      return cluster.limits().synchronous().strict()
+      return cluster.limits().synchronous().requiresStandby(cluster.record())
           ? "it is the leader; no synchronous standby is available, so commits are blocked"
               + " (synchronous_mode_strict)"
           : "it is the leader; no synchronous standby is available, so commits are acknowledged"

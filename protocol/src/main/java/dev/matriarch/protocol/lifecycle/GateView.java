@@ -81,7 +81,7 @@ final class GateView {
         primary.flatMap(SyncView.Postgres::proven),
         node.sync().proposal().map(it -> new Intent.RecordSet(it.set())),
         node.sync().proofs().proven(),
-        policy.blocksWithoutStandby(),
+        policy.requiresStandby(node.record()),
         policy.mode() == SyncMode.OFF || DemotionRules.isComplete(node, instance));
   }
 }

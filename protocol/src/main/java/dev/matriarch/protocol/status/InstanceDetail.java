@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param fencedAt the end of its WAL while it is fenced; otherwise empty
  * @param restarting whether it is being stopped, or is down, for a restart
  * @param draining whether it is the primary that is about to stop, or is stopping, on request
+ * @param periodsAlone how often it has begun to commit without a standby in synchronous mode
  */
 public record InstanceDetail(
     Optional<String> postmasterStart,
@@ -30,7 +31,8 @@ public record InstanceDetail(
     boolean restarting,
     Service service,
     PrimaryContact.History primary,
-    boolean draining) {
+    boolean draining,
+    long periodsAlone) {
 
   public static final InstanceDetail NONE =
       new InstanceDetail(
@@ -55,7 +57,7 @@ public record InstanceDetail(
           true,
           Service.AS_OBSERVED,
           PrimaryContact.History.NONE,
-          false);
+          false, 0);
 
   /** The details of a server that is neither fenced nor restarting. */
   public InstanceDetail(
@@ -78,7 +80,7 @@ public record InstanceDetail(
         false,
         Service.AS_OBSERVED,
         PrimaryContact.History.NONE,
-        false);
+        false, 0);
   }
 
   /** The details of a server that accepts no connections. */
@@ -95,7 +97,7 @@ public record InstanceDetail(
         false,
         Service.AS_OBSERVED,
         PrimaryContact.History.NONE,
-        false);
+        false, 0);
   }
 
   public InstanceDetail {
@@ -104,10 +106,10 @@ public record InstanceDetail(
   }
 
   public InstanceDetail with(Service next) {
-    return with(next, primary, draining);
+    return with(next, primary, draining, periodsAlone);
   }
 
-  public InstanceDetail with(Service next, PrimaryContact.History contact, boolean drains) {
+  public InstanceDetail with(Service next, PrimaryContact.History contact, boolean drains, long periods) {
     return new InstanceDetail(
         postmasterStart,
         postmasterStartEpochSeconds,
@@ -120,6 +122,6 @@ public record InstanceDetail(
         restarting,
         next,
         contact,
-        drains);
+        drains, periods);
   }
 }

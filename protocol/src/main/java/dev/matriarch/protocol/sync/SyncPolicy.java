@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.sync;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import java.time.Duration;
@@ -12,8 +13,6 @@ import java.util.Set;
 /**
  * The configuration of synchronous replication.
  *
- * @param strict whether commits block without a standby, instead of being acknowledged by the
- *     leader alone
  * @param nodeCount {@code synchronous_node_count}: how many standbys confirm a commit, if that many
  *     are available; at least 1
  * @param lagMaxBytes {@code maximum_lag_on_syncnode}: a standby that lags the best one by more is
@@ -25,7 +24,7 @@ import java.util.Set;
  */
 public record SyncPolicy(
     SyncMode mode,
-    boolean strict,
+    Strictness strictness,
     int nodeCount,
     OptionalLong lagMaxBytes,
     Duration gracePeriod,
@@ -77,16 +76,44 @@ public record SyncPolicy(
       int nodeCount,
       OptionalLong lagMaxBytes,
       Duration gracePeriod) {
-    this(mode, strict, nodeCount, lagMaxBytes, gracePeriod, Placement.ANYWHERE, CATCH_UP_TIMEOUT);
+    this(mode, strict ? Strictness.ALWAYS : Strictness.OFF, nodeCount, lagMaxBytes, gracePeriod, Placement.ANYWHERE, CATCH_UP_TIMEOUT);
   }
 
   public SyncPolicy with(Placement other) {
-    return new SyncPolicy(mode, strict, nodeCount, lagMaxBytes, gracePeriod, other, catchUpTimeout);
+    return new SyncPolicy(mode, strictness, nodeCount, lagMaxBytes, gracePeriod, other, catchUpTimeout);
   }
 
-  /** Whether commits wait rather than be acknowledged by the primary alone. */
+  public SyncPolicy with(Strictness other) {
+    return new SyncPolicy(mode, other, nodeCount, lagMaxBytes, gracePeriod, placement, catchUpTimeout);
+  }
+
+  /**
+   * The policy in force under a record. With etcd in priority mode, Patroni's rules make the set the
+   * leader alone in an ordinary failover, so that set must not release commits.
+   */
+  public SyncPolicy under(Optional<ClusterRecord> record) {
+    return strictness == Strictness.AFTER_FIRST_STANDBY
+            && mode == SyncMode.PRIORITY
+            && record.filter(ClusterRecord::usesEtcd).isPresent()
+        ? with(Strictness.ALWAYS)
+        : this;
+  }
+
+  /** Whether commits wait for a standby even if the set names none. */
   public boolean blocksWithoutStandby() {
-    return strict && mode != SyncMode.OFF;
+    return strictness == Strictness.ALWAYS && mode != SyncMode.OFF;
+  }
+
+  /** Whether {@code set} must not shrink to the leader alone, because that would release commits. */
+  public boolean keepsStandby(Optional<SyncSet> set) {
+    return strictness == Strictness.AFTER_FIRST_STANDBY
+        && mode != SyncMode.OFF
+        && set.filter(it -> it.copies() > 1).isPresent();
+  }
+
+  /** Whether commits would wait if all standbys failed now. */
+  public boolean requiresStandby(Optional<ClusterRecord> record) {
+    return under(record).blocksWithoutStandby() || keepsStandby(record.flatMap(ClusterRecord::sync));
   }
 
   /** Whether commits wait rather than be acknowledged on one site alone. */

@@ -68,6 +68,21 @@ final class SyncRoute {
     return isOneChange(leader, record.get(), both) ? both : alone(leader, record.get());
   }
 
+  /**
+   * Like {@link #next}, but never through the leader alone. If all remaining standbys were
+   * reinitialized, their new incarnations join before the old ones leave.
+   */
+  static SyncSet nextWithStandby(
+      NodeId leader, SyncSet record, SyncSet wanted, ToIntFunction<Incarnation> retentionRank) {
+    var next = next(leader, Optional.of(record), wanted, retentionRank);
+    if (next.copies() > 1) {
+      return next;
+    }
+    var both = new HashSet<>(record.members());
+    both.addAll(wanted.members());
+    return new SyncSet(both, record.copies());
+  }
+
   static SyncSet alone(NodeId leader, SyncSet record) {
     return new SyncSet(
         record.members().stream()

@@ -84,10 +84,8 @@ class CloneRulesTest {
   }
 
   private static boolean isAwaited(boolean strict, Tags tags, MemberStatus standby) {
-    var policy =
-        new SyncPolicy(SyncMode.QUORUM, strict, 1, OptionalLong.empty(), Duration.ofSeconds(1));
     var leader = MemberStatus.builder(new NodeId("a")).build();
-    return CloneRules.isAwaited(new NodeId("b"), tags, policy, List.of(leader, standby));
+    return CloneRules.isAwaited(new NodeId("b"), tags, strict, List.of(leader, standby));
   }
 
   private static MemberStatus standby(String name, Tags tags) {

@@ -98,7 +98,7 @@ public final class Members {
     return voters;
   }
 
-  static SyncSet set(int copies, NodeId... nodes) {
+  public static SyncSet set(int copies, NodeId... nodes) {
     var members = new HashSet<Incarnation>();
     for (var node : nodes) {
       members.add(new Incarnation(node, 1));
@@ -108,6 +108,11 @@ public final class Members {
 
   Members hears(One one) {
     heard.put(one.node, one.status());
+    return this;
+  }
+
+  public Members hears(MemberStatus status) {
+    heard.put(status.node(), status);
     return this;
   }
 
@@ -122,7 +127,7 @@ public final class Members {
     return this;
   }
 
-  Members set(Optional<SyncSet> newSet) {
+  public Members set(Optional<SyncSet> newSet) {
     set = newSet;
     return this;
   }

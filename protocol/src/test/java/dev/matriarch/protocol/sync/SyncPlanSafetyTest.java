@@ -27,7 +27,8 @@ class SyncPlanSafetyTest {
           policy(SyncMode.QUORUM, false, 1),
           policy(SyncMode.QUORUM, false, 2),
           policy(SyncMode.PRIORITY, true, 1),
-          policy(SyncMode.QUORUM, true, 2));
+          policy(SyncMode.QUORUM, true, 2),
+          policy(SyncMode.QUORUM, false, 1).with(Strictness.AFTER_FIRST_STANDBY));
 
   private static final int ROUNDS_MAX = 12;
 
@@ -93,6 +94,32 @@ class SyncPlanSafetyTest {
       world.everybodyReturns();
       arrive(world);
       assertThat(world.copiesMin()).isGreaterThan(1);
+    }
+  }
+
+  /** Reinitialized standbys are among the faults, and their old incarnations must leave. */
+  @Test
+  void afterTheFirstStandbyNothingIsAcknowledgedThatOneNodeHolds() {
+    for (var seed = 0; seed < 1500; seed++) {
+      var random = new Random(seed);
+      var world = new SyncWorld(2 + random.nextInt(3));
+      var mode = random.nextBoolean() ? SyncMode.PRIORITY : SyncMode.QUORUM;
+      var policy = policy(mode, false, 1 + random.nextInt(2)).with(Strictness.AFTER_FIRST_STANDBY);
+      world.policy = policy;
+      world.everybodyReturns();
+      arrive(world);
+      for (var i = 0; i < 150; i++) {
+        disturb(world, random);
+        world.policy = policy;
+        assertThat(world.possibleRecords())
+            .as("seed %d, step %d", seed, i)
+            .allMatch(it -> it.orElseThrow().copies() > 1);
+      }
+      world.everybodyReturns();
+      arrive(world);
+      assertThat(world.view().present(world.record.orElseThrow()))
+          .as("seed %d", seed)
+          .isEqualTo(world.record.orElseThrow().members().size());
     }
   }
 

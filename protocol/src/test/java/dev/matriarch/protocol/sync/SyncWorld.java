@@ -113,7 +113,13 @@ final class SyncWorld {
   }
 
   SyncStep plan() {
-    return SyncPlan.next(policy, view());
+    var step = SyncPlan.next(policy, view());
+    if (step instanceof SyncStep.ProposeRecord(var next, _)
+        && !policy.keepsStandby(record)
+        && record.filter(SyncWorld::repeatsNode).isEmpty()) {
+      assertThat(next.filter(SyncWorld::repeatsNode)).as("two incarnations of a node").isEmpty();
+    }
+    return step;
   }
 
   void carryOut(SyncStep step) {
@@ -304,7 +310,7 @@ final class SyncWorld {
   }
 
   private boolean mayPromote() {
-    var waits = !policy.strict() || !inUse.contains(new SyncSetting.Unset());
+    var waits = !policy.blocksWithoutStandby() || !inUse.contains(new SyncSetting.Unset());
     return waits && inUse.stream().allMatch(it -> it.guarantees(leader.node(), record));
   }
 
@@ -351,8 +357,12 @@ final class SyncWorld {
           .isGreaterThanOrEqualTo(set.copies());
     }
     assertThat(set.members().stream().map(Incarnation::node).distinct().count())
-        .as("one incarnation of a node in %s", set)
-        .isEqualTo(set.members().size());
+        .as("a node for each copy in %s", set)
+        .isGreaterThanOrEqualTo(set.copies());
+  }
+
+  private static boolean repeatsNode(SyncSet set) {
+    return set.members().stream().map(Incarnation::node).distinct().count() < set.members().size();
   }
 
   /** The lowest number of copies of any acknowledged commit, counting lost incarnations. */

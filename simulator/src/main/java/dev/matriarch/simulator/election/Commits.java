@@ -27,6 +27,12 @@ final class Commits {
   private Optional<Winner> newest = Optional.empty();
   private long count;
 
+  /** The first term in which a set had a standby, since an operator last gave up commits. */
+  private Optional<Long> standbySince = Optional.empty();
+
+  /** The newest term at that time. Earlier leaders may still have records chosen. */
+  private long givenUpIn;
+
   /** Set while every commit is on a healthy voter, so that even a forced failover loses none. */
   boolean areAllOnVoters;
 
@@ -57,6 +63,8 @@ final class Commits {
 
   /** Tracks no further commits until the next synchronous set is chosen. */
   private void suspend() {
+    standbySince = Optional.empty();
+    givenUpIn = world.hosts().stream().mapToLong(it -> it.disk.promised().term()).max().orElse(0);
     guaranteed.clear();
     newest = Optional.empty();
   }
@@ -64,7 +72,19 @@ final class Commits {
   void chosen(ClusterRecord record) {
     if (record.sync().isPresent()) {
       guaranteed.put(record.timeline(), record.sync().get().copies());
+      if (record.sync().get().copies() > 1 && !record.awaitsFirstLeader() && record.term() >= givenUpIn) {
+        standbySince = standbySince.or(() -> Optional.of(record.term()));
+      }
     }
+  }
+
+  private boolean requiresStandby(ElectionHost primary) {
+    return switch (world.syncConfig.lasting()) {
+      case OFF -> false;
+      case AFTER_FIRST_STANDBY ->
+          standbySince.filter(it -> terms.getOrDefault(primary.postgres.timeline(), 0L) >= it).isPresent();
+      case ALWAYS -> true;
+    };
   }
 
   long count() {
@@ -97,7 +117,7 @@ final class Commits {
       return;
     }
     Violation.require(
-        !world.syncConfig.wasAlwaysStrict()
+        !requiresStandby(host)
             || host.postgres.replication.confirming(upTo.get()).findAny().isPresent(),
         () -> host.id + " acknowledges an unreplicated commit in strict mode");
     world.sites.acknowledged(host, upTo.get());

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.Placement;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.LivenessFailure;
@@ -104,7 +105,7 @@ final class Sites {
 
   /** The primary has acknowledged the commits up to {@code end}. */
   void acknowledged(ElectionHost primary, long end) {
-    if (rule.equals(Optional.of(CrossSite.REMOTE_ONLY)) && world.syncConfig.wasAlwaysStrict()) {
+    if (rule.equals(Optional.of(CrossSite.REMOTE_ONLY)) && world.syncConfig.lasting() == Strictness.ALWAYS) {
       Violation.require(
           primary
               .postgres
@@ -130,7 +131,7 @@ final class Sites {
 
   /** Whether the policy allows {@code leader} to acknowledge commits with the hosts that are on. */
   boolean mayCommit(SyncPolicy policy, ElectionHost leader) {
-    return !policy.strict()
+    return policy.strictness() == Strictness.OFF
         || eligible(leader).anyMatch(it -> !policy.requiresTwoSites() || isApart(it, leader));
   }
 

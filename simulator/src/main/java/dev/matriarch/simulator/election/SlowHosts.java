@@ -2,6 +2,7 @@ package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.LivenessFailure;
@@ -35,7 +36,7 @@ final class SlowHosts {
   void run() {
     var ttlMs = world.setup.ttlMs();
     world.hosts().forEach(it -> it.tag("nosync", false)); // a failover needs a synchronous standby
-    if (dice.hits(0.4) && !world.syncConfig.wasAlwaysStrict()) {
+    if (dice.hits(0.4) && world.syncConfig.lasting() == Strictness.OFF) {
       ttlMs = 5_000;
       world.syncConfig.change(SyncPolicy.ASYNCHRONOUS);
       change(ttlMs);

@@ -2,6 +2,7 @@ package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.Placement;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.mark.Mark;
@@ -59,10 +60,13 @@ final class SyncConfig {
   }
 
   private SyncPolicy mutated(SyncPolicy it) {
+    if (world.mutation == Mutation.LAST_STANDBY_GIVEN_UP) {
+      return it.with(Strictness.OFF);
+    }
     return world.mutation == Mutation.SLOW_STANDBY_GIVEN_UP
         ? new SyncPolicy(
             it.mode(),
-            it.strict(),
+            it.strictness(),
             it.nodeCount(),
             it.lagMaxBytes(),
             it.gracePeriod(),
@@ -76,7 +80,7 @@ final class SyncConfig {
     var mode = world.setup.synchronous() ? SyncMode.QUORUM : SyncMode.OFF;
     return new SyncPolicy(
         mode,
-        false,
+        Strictness.OFF,
         1,
         OptionalLong.empty(),
         SyncPolicy.GRACE_PERIOD,
@@ -89,9 +93,9 @@ final class SyncConfig {
     return policy;
   }
 
-  /** Whether strict mode is on for the whole run. */
-  boolean wasAlwaysStrict() {
-    return first.filter(SyncPolicy::strict).isPresent() && !world.setup.modeChanges();
+  /** The strictness that holds for the whole run. */
+  Strictness lasting() {
+    return first.filter(_ -> !world.setup.modeChanges()).map(SyncPolicy::strictness).orElse(Strictness.OFF);
   }
 
   /**

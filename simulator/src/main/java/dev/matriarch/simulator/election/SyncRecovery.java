@@ -6,6 +6,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.LivenessFailure;
@@ -90,7 +91,7 @@ final class SyncRecovery {
   private void slowStandbysAreAwaited(SyncPolicy policy) {
     var leader = recovery.leader().orElseThrow();
     var standbys = usable();
-    if (policy.strict() || standbys.isEmpty()) {
+    if (isStrict(policy) || standbys.isEmpty()) {
       return;
     }
     world.trace.note(leader.id, () -> "*** its standbys fall behind in replay, and disconnect");
@@ -166,7 +167,7 @@ final class SyncRecovery {
     var usable = usable();
     var copies = Math.min(policy.nodeCount(), usable.size()) + 1;
     if (usable.isEmpty()) {
-      return policy.strict() || sync.filter(it -> it.copies() == 1).isPresent();
+      return isStrict(policy) || sync.filter(it -> it.copies() == 1).isPresent();
     }
     return sync.filter(it -> it.copies() == copies)
         .filter(it ->
@@ -205,7 +206,11 @@ final class SyncRecovery {
   }
 
   private boolean isHeld(SyncPolicy policy) {
-    return policy.strict() && usable().isEmpty();
+    return policy.requiresStandby(Optional.of(record())) && usable().isEmpty();
+  }
+
+  private static boolean isStrict(SyncPolicy policy) {
+    return policy.strictness() != Strictness.OFF;
   }
 
   private ClusterRecord record() {
@@ -233,7 +238,7 @@ final class SyncRecovery {
     var others = usable().size() - 1;
     world.trace.note(victim.id, () -> "*** a member of the set dies");
     victim.crash(DEAD_US);
-    if (others == 0 && policy.strict()) {
+    if (others == 0 && isStrict(policy)) {
       return;
     }
     var within = SyncPolicy.ALONE_AFTER.toNanos() / 1000 + LEAVES_WITHIN_US;

@@ -1,6 +1,8 @@
 package dev.matriarch.simulator.etcd;
 
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
@@ -14,6 +16,9 @@ final class Commits {
 
   /** The leader, if an operator has forced the failover to it. */
   private Optional<EtcdHost> forced = Optional.empty();
+
+  /** The first timeline on which a set had a standby, since an operator last gave up commits. */
+  private Optional<Integer> standbySince = Optional.empty();
 
   Commits(EtcdWorld world) {
     this.world = world;
@@ -38,6 +43,16 @@ final class Commits {
       return; // the bootstrap is unfinished, and another member may repeat it
     }
     long end = primary.postgres.replication.acknowledgeable().orElse(-1L);
+    if (end >= 0 && world.strictness != Strictness.OFF) {
+      var isConfirmed = primary.postgres.replication.confirming(end).findAny().isPresent();
+      var set = primary.agent instanceof EtcdAgent agent ? agent.view().known().flatMap(ClusterRecord::sync) : Optional.<SyncSet>empty();
+      if (isConfirmed && set.filter(it -> it.copies() > 1).isPresent()) {
+        standbySince = standbySince.or(() -> Optional.of(primary.postgres.timeline()));
+      }
+      Violation.require(
+          isConfirmed || standbySince.filter(it -> primary.postgres.timeline() >= it).isEmpty(),
+          () -> primary.id + " acknowledges an unreplicated commit in strict mode");
+    }
     if (end >= 0 && acknowledged.filter(it -> !isLess(it, wal, end)).isEmpty()) {
       acknowledged = Optional.of(written(wal, end));
     }
@@ -69,6 +84,7 @@ final class Commits {
   void taken(EtcdHost leader, boolean isForced) {
     forced = Optional.of(leader).filter(_ -> isForced);
     if (isForced) {
+      standbySince = Optional.empty();
       acknowledged =
           acknowledged
               .flatMap(all -> leader.postgres.wal.map(all::commonWith))
@@ -77,6 +93,7 @@ final class Commits {
   }
 
   void forget() {
+    standbySince = Optional.empty();
     acknowledged = Optional.empty();
   }
 

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Dice;
@@ -38,6 +39,9 @@ public final class EtcdWorld extends World<EtcdHost> {
   /** Whether etcd becomes full once. */
   final boolean fills;
 
+  /** Never with Patroni members, which do not know {@link Strictness#AFTER_FIRST_STANDBY}. */
+  final Strictness strictness;
+
   final EtcdService service = new EtcdService(this);
   final EtcdReferee referee = new EtcdReferee(this);
   final EtcdMarkReader markReader = new EtcdMarkReader(this);
@@ -55,6 +59,7 @@ public final class EtcdWorld extends World<EtcdHost> {
     leaves = off.map(EtcdRule::needsLeaving).orElse(seed % 3 == 0) && setup.patroni() == 0;
     fills =
         setup.patroni() == 0 && off.map(it -> it == EtcdRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
+    strictness = off.isEmpty() && setup.patroni() == 0 && seed % 13 < 5 ? Strictness.AFTER_FIRST_STANDBY : Strictness.OFF;
     // The adoption suspends the faults, which would end those of slots and clients.
     var isPlain = !Slots.areIn(seed) && !Clients.areIn(seed);
     adopts =
@@ -131,7 +136,7 @@ public final class EtcdWorld extends World<EtcdHost> {
   protected DynamicSettings settings(Map<String, Object> config) {
     var policy =
         new SyncPolicy(
-            setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD);
+            setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD).with(strictness);
     return conditions.settings(
         ttl(config).orElse(setup.timing().ttl()),
         DetectionSettings.DEFAULT,

@@ -275,6 +275,11 @@ public enum Mutation {
       Shows.NOT_WELL,
       "slow-standby",
       "the primary does not commit alone while a standby is catching up"),
+  LAST_STANDBY_GIVEN_UP(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "last-standby",
+      "with after_first_standby, the synchronous set never shrinks to the leader alone"),
   REWOUND_WHILE_COUNTED_ON(
       Needs.SYNCHRONOUS,
       Shows.NOT_WELL,

@@ -1,5 +1,7 @@
 package dev.matriarch.simulator.stage;
 
+import dev.matriarch.protocol.sync.Placement;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Dice;
@@ -45,7 +47,7 @@ public record Surroundings(
     if (setup.isOnlyDisturbed()) {
       var mode = dice.of(List.of(SyncMode.PRIORITY, SyncMode.QUORUM));
       var policy =
-          new SyncPolicy(mode, dice.hits(0.3), 1, OptionalLong.empty(), Duration.ofMillis(500));
+          new SyncPolicy(mode, false, 1, OptionalLong.empty(), Duration.ofMillis(500)).with(strictness(dice));
       return new Surroundings(Optional.of(policy), 0, false, false, false, false, false);
     }
     if (mutation == Mutation.FULL_REPLAY_NOT_AWAITED) {
@@ -70,6 +72,7 @@ public record Surroundings(
       return new Surroundings(Optional.empty(), 0, false, false, false, false, true);
     }
     if (mutation == Mutation.SECOND_SITE_OPTIONAL
+        || mutation == Mutation.LAST_STANDBY_GIVEN_UP
         || mutation == Mutation.SLOW_STANDBY_GIVEN_UP
         || mutation == Mutation.REWOUND_WHILE_COUNTED_ON
         || mutation == Mutation.FIRST_LEADER_ALONE
@@ -93,9 +96,15 @@ public record Surroundings(
   public static SyncPolicy policy(Dice dice) {
     return new SyncPolicy(
         dice.of(List.of(SyncMode.PRIORITY, SyncMode.QUORUM)),
-        dice.hits(0.3),
+        strictness(dice),
         (int) dice.between(1, 2),
         dice.hits(0.3) ? OptionalLong.of(dice.between(50, 1000)) : OptionalLong.empty(),
-        Duration.ofMillis(dice.between(100, 1000)));
+        Duration.ofMillis(dice.between(100, 1000)),
+        Placement.ANYWHERE,
+        SyncPolicy.CATCH_UP_TIMEOUT);
+  }
+
+  private static Strictness strictness(Dice dice) {
+    return dice.of(List.of(Strictness.values()));
   }
 }

@@ -552,6 +552,7 @@ class MutationSceneTest {
           BETTER_WAL_NOT_FETCHED      | synchronous-holder-may-not-lead             | expected
           FOLLOWS_UNMEASURED          | synchronous-diverged-member-returns         | was acknowledged
           RESTORED_PAST_THE_FORK      | synchronous-old-leader-fills-the-archive    | was acknowledged
+          LAST_STANDBY_GIVEN_UP       | planner-last-standby-is-cloned-again        | in strict mode
           PRIMARY_RUNS_ON_WHEN_FENCED | synchronous-primary-is-fenced               | was acknowledged
           INHERITS_FROM_ONE_THAT_WROTE_NOTHING | successor-is-still-the-primary-before | goes back
           END_OF_THE_LEADER_IGNORED   | leader-tells-its-end-and-is-gone            | no leader

@@ -1,6 +1,7 @@
 package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ record ScenarioText(
   private static final String SCRIPT = "--- script";
   private static final String TRACE = "--- trace";
   private static final Pattern TIME = Pattern.compile("(\\d+(?:\\.\\d+)?)(ms|s)");
-  private static final Pattern POLICY = Pattern.compile("(on|quorum)( strict)?(?: count (\\d+))?");
+  private static final Pattern POLICY = Pattern.compile("(on|quorum)( strict| after_first_standby)?(?: count (\\d+))?");
   private static final Set<String> SETTINGS =
       Set.of(
           "members",
@@ -132,10 +133,14 @@ record ScenarioText(
     var count = found.group(3) == null ? 1 : Integer.parseInt(found.group(3));
     return new SyncPolicy(
         found.group(1).equals("on") ? SyncMode.PRIORITY : SyncMode.QUORUM,
-        found.group(2) != null,
+        false,
         count,
         OptionalLong.empty(),
-        SyncPolicy.GRACE_PERIOD);
+        SyncPolicy.GRACE_PERIOD).with(switch (found.group(2)) {
+          case null -> Strictness.OFF;
+          case " strict" -> Strictness.ALWAYS;
+          default -> Strictness.AFTER_FIRST_STANDBY;
+        });
   }
 
   /** The whole file with this trace. */

@@ -5,11 +5,15 @@ import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.sync.FailureTolerance;
+import dev.matriarch.protocol.sync.Strictness;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/** The member commands leave {@code synchronous_node_count} alone, because it slows commits. */
+/** The member commands change no setting of synchronous mode, because those can delay commits. */
 final class NodeCountAdvice {
   private NodeCountAdvice() {}
 
@@ -25,7 +29,27 @@ final class NodeCountAdvice {
             .filter(ClusterReport.Member::isWitness)
             .count();
     var dynamic = DynamicSettingsReader.read(TargetCluster.settings(agents, List.of())).settings();
-    return new FailureTolerance(members.size(), Math.toIntExact(others) + (addsWitness ? 1 : 0))
-        .advice(dynamic.synchronous());
+    var witnesses = Math.toIntExact(others) + (addsWitness ? 1 : 0);
+    return Stream.of(
+            new FailureTolerance(members.size(), witnesses).advice(dynamic.synchronous()),
+            strictness(dynamic.synchronous(), members.size() - witnesses - 1))
+        .flatMap(Optional::stream)
+        .reduce((first, second) -> first + System.lineSeparator() + second);
+  }
+
+  private static Optional<String> strictness(SyncPolicy policy, int standbys) {
+    if (policy.mode() == SyncMode.OFF) {
+      return Optional.empty();
+    }
+    var command = "run: matriarch edit-config -s synchronous_mode_strict=";
+    return switch (policy.strictness()) {
+      case OFF ->
+          Optional.of("With two standbys, no commit needs to be on one host alone. To ensure that, " + command + Strictness.DEFAULT_TEXT)
+              .filter(_ -> standbys == 2);
+      case AFTER_FIRST_STANDBY ->
+          Optional.of("With one standby, any failure blocks writes. To commit on one host instead, " + command + false)
+              .filter(_ -> standbys == 1);
+      case ALWAYS -> Optional.empty();
+    };
   }
 }

@@ -8,11 +8,13 @@ import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.host.HostPlan;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SettingsRisks;
+import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.postgres.conf.PoolerHba;
 import dev.matriarch.postgres.conf.Subnet;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.replacement.DataLayout;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -208,12 +210,6 @@ final class Adoption implements DataOrigin {
           "After its restart, the server will listen on all addresses instead of \"%s\"."
               .formatted(server.running().listenAddresses()));
     }
-    if (options.isStrict()) {
-      notes.add(
-          "--strict is not applied yet, because commits would hang during the first clone. Once a"
-              + " standby is streaming, run: matriarch edit-config -s"
-              + " synchronous_mode_strict=true");
-    }
   }
 
   private void noteRefusedByPgBouncer() {
@@ -256,12 +252,11 @@ final class Adoption implements DataOrigin {
 
   @Override
   public Map<String, ?> local(Member member) {
-    var bootstrap =
-        Map.of(
-            "system_identifier",
-            server.systemIdentifier(),
-            "dcs",
-            Map.of("synchronous_mode_strict", false));
+    var bootstrap = new TreeMap<String, Object>(Map.of("system_identifier", server.systemIdentifier()));
+    if (options.isStrict()) {
+      // With true, the applications' commits would hang during the first clone.
+      bootstrap.put("dcs", Map.of(SynchronousKeys.STRICT, Strictness.DEFAULT_TEXT));
+    }
     if (member.isWitness()) {
       return Map.of("bootstrap", bootstrap);
     }

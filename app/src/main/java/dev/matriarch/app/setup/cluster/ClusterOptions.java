@@ -58,8 +58,8 @@ public final class ClusterOptions {
   @Option(
       names = "--strict",
       description =
-          "Block commits while no standby is available, instead of acknowledging them on the"
-              + " primary alone.")
+          "Block commits while no standby is available, also before the first one has been cloned,"
+              + " and in a cluster with only one.")
   private boolean strict;
 
   @Option(

@@ -6,6 +6,7 @@ import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.config.dynamic.MergePatch;
+import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
@@ -84,9 +85,10 @@ public final class NewCluster {
         List.<Map<String, ?>>of(
             Map.of("postgresql", Map.of("pg_hba", defaultHba())),
             Map.of("prewarm", true),
+            Map.of(SynchronousKeys.STRICT, SynchronousKeys.strictFor(members.size() - witnesses)),
             nodeCount > 1 ? Map.of("synchronous_node_count", nodeCount) : Map.of(),
             origin.dynamic(defaultHba()),
-            options.isStrict() ? Map.of("synchronous_mode_strict", true) : Map.of(),
+            options.isStrict() ? Map.of(SynchronousKeys.STRICT, true) : Map.of(),
             options.dynamic(name, members))) {
       merged = MergePatch.apply(merged, layer);
     }

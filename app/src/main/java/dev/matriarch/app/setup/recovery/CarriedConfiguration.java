@@ -10,6 +10,7 @@ import dev.matriarch.postgres.conf.HostBoundParameters;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
+import dev.matriarch.protocol.sync.Strictness;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -132,9 +133,10 @@ final class CarriedConfiguration {
     if (old.synchronous().nodeCount() > Math.max(1, standbys)) {
       leaveOut(config, "synchronous_node_count", "there are too few standbys");
     }
-    if (old.synchronous().strict() && standbys == 0) {
+    if (old.synchronous().strictness() == Strictness.ALWAYS && standbys == 0) {
       leaveOut(config, "synchronous_mode_strict", "there is no standby");
     }
+    config.putIfAbsent("synchronous_mode_strict", false);
   }
 
   private void fitParameters(Map<String, Object> parameters) {

@@ -53,7 +53,8 @@ class CarriedConfigurationTest {
     var carried = carry(false, "10.1.0.1");
 
     assertThat(carried.config())
-        .containsOnlyKeys("synchronous_mode", "security", "backup", "slots", "postgresql")
+        .containsOnlyKeys("synchronous_mode", "synchronous_mode_strict", "security", "backup", "slots", "postgresql")
+        .containsEntry("synchronous_mode_strict", false)
         .containsEntry("backup", Map.of("stanza", "main", "retention", 9));
     assertThat(carried.config().toString())
         .contains("work_mem=16MB", "jit=off", "on_start")

@@ -3,7 +3,6 @@ package dev.matriarch.protocol.lifecycle.health;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Optional;
 import java.util.Set;
 
@@ -15,9 +14,7 @@ public final class BlockedCommits {
 
   /** Judged by the primary's own connections, because a standby can outlive its agent. */
   public static Optional<Condition> of(NodeState node) {
-    var policy = node.dynamic().synchronous();
-    if (!policy.strict()
-        || policy.mode() == SyncMode.OFF
+    if (!node.dynamic().synchronous().requiresStandby(node.record())
         || !node.holdsLease()
         || node.isPaused()
         || node.postgres().primary().isEmpty()) {
@@ -28,6 +25,6 @@ public final class BlockedCommits {
         .filter(it ->
             it.walSenders().stream().noneMatch(sender -> CONFIRMING.contains(sender.syncState())))
         .map(_ -> ConditionCode.COMMITS_BLOCKED.of("has no synchronous standby, so commits wait"))
-        .map(it -> it.advise("Start or repair a standby"));
+        .map(it -> it.advise("Start or repair a standby. To commit without one, run `matriarch edit-config -s synchronous_mode_strict=false`"));
   }
 }

@@ -113,6 +113,12 @@ public final class OutageRules {
       abort(turn, "PostgreSQL has run since the data was converted");
       return false;
     }
+    var node = turn.node();
+    var holders = node.syncSet().flatMap(it -> ofHolders(node, it, data));
+    if (holders.isEmpty() && node.syncPolicy(node.self()).keepsStandby(node.syncSet())) {
+      abort(turn, "no standby that may be synchronous has linked its data");
+      return false;
+    }
     set(turn, outage.get().in(Outage.Stage.PROPOSED, outage.get().until()));
     ElectionReport.send(turn);
     turn.emit(
@@ -120,7 +126,7 @@ public final class OutageRules {
             new RecordChange.Upgrade(
                 data.change(),
                 outage.get().term(),
-                turn.node().syncSet().flatMap(it -> ofHolders(turn.node(), it, data)))));
+                holders)));
     turn.emitLast(
         new NodeEffect.Answer(
             outage.get().id(),

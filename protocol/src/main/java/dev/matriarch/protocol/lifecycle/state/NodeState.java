@@ -205,7 +205,7 @@ public record NodeState(
 
   /** The configured policy, with the sites as {@code leader} would see them. */
   public SyncPolicy syncPolicy(NodeId leader) {
-    var policy = dynamic.synchronous();
+    var policy = dynamic.synchronous().under(record());
     if (policy.placement().rule() == CrossSite.ANY) {
       return policy;
     }

@@ -29,6 +29,7 @@ bootstrap:
     # A commit is acknowledged only once it is on two members.
     synchronous_mode: quorum
     # If all standbys fail, after_first_standby blocks commits, and false acknowledges them on the primary alone.
+    # With only one standby, as beside a witness, use false: otherwise any failure blocks writes.
     synchronous_mode_strict: after_first_standby
     maximum_lag_on_failover: 1048576
     postgresql:

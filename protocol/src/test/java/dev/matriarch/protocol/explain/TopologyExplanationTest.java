@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.SitePolicy;
 import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.Placement;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.List;
@@ -25,7 +26,7 @@ class TopologyExplanationTest {
   private static final SyncPolicy TWO_SITES =
       new SyncPolicy(
           SyncMode.QUORUM,
-          true,
+          Strictness.ALWAYS,
           1,
           OptionalLong.empty(),
           SyncPolicy.GRACE_PERIOD,

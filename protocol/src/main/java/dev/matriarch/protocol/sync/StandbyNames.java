@@ -45,15 +45,17 @@ public record StandbyNames(boolean inOrder, int count, List<String> names) {
     return switch (setting) {
       case SyncSetting.Unset _ -> NONE;
       case SyncSetting.Held _ -> HOLD;
-      case SyncSetting.Members(var set, var inOrder) ->
-          new StandbyNames(
-              inOrder,
-              set.copies() - 1,
-              set.members().stream()
-                  .filter(it -> !it.node().equals(leader))
-                  .map(IncarnationName::format)
-                  .sorted()
-                  .toList());
+      case SyncSetting.Members(var set, var inOrder) -> {
+        var names =
+            set.members().stream()
+                .filter(it -> !it.node().equals(leader))
+                .map(IncarnationName::format)
+                .sorted()
+                .toList();
+        // A standby prepares its promotion from a set that may also name its earlier data.
+        var count = set.copies() - 1;
+        yield names.size() < count ? HOLD : new StandbyNames(inOrder, count, names);
+      }
     };
   }
 

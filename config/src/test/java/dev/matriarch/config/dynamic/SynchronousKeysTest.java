@@ -96,7 +96,7 @@ class SynchronousKeysTest {
         .satisfiesExactly(
             it ->
                 assertThat(it).contains("synchronous_mode is 'quorom': Specify off, on or quorum"),
-            it -> assertThat(it).contains("synchronous_mode_strict is 'maybe': Specify true or"),
+            it -> assertThat(it).contains("synchronous_mode_strict is 'maybe': Specify true, false"),
             it -> assertThat(it).contains("synchronous_node_count is '0': Specify the number of"),
             it -> assertThat(it).contains("maximum_lag_on_syncnode is '-2': Specify a size"));
   }

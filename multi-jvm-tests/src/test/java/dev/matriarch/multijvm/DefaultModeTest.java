@@ -85,11 +85,12 @@ class DefaultModeTest {
       // The only standby fails and returns with new data. The commit waits for that data.
       last.crash();
       Files.move(last.dataDir(), last.dataDir().resolveSibling("lost"));
-      cluster.await(
-          "the alarm", TIMEOUT, () -> leader.operate("list").contains("commits_blocked"));
-      var commit = new FutureTask<>(() -> leader.executeSlow("INSERT INTO written VALUES (2)"), true);
+      cluster.await("the alarm", TIMEOUT, () -> leader.operate("list").contains("commits_blocked"));
+      var commit =
+          new FutureTask<>(() -> leader.executeSlow("INSERT INTO written VALUES (2)"), true);
       Thread.ofVirtual().start(commit);
-      assertThatThrownBy(() -> commit.get(3, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+      assertThatThrownBy(() -> commit.get(3, TimeUnit.SECONDS))
+          .isInstanceOf(TimeoutException.class);
       last.start();
       commit.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       assertThat(leader.rest().metric(PERIODS)).hasValue(1.0);

@@ -19,7 +19,9 @@ class SystemUpgradeTest {
 
   @Test
   void upgradedStandbysStayAsideAndTheIndexesAreReportedUntilTheyAreRebuilt() throws IOException {
-    try (var cluster = TestCluster.inQuorumMode("system-upgrade", 3, "synchronous_mode_strict", "after_first_standby")) {
+    try (var cluster =
+        TestCluster.inQuorumMode(
+            "system-upgrade", 3, "synchronous_mode_strict", "after_first_standby")) {
       cluster.startAll();
       var old = cluster.awaitHealthy();
       cluster.awaitQuorum(old, 2);

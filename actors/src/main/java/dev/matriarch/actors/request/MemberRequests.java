@@ -72,7 +72,9 @@ public record MemberRequests(
   }
 
   private Optional<OperatorAnswer> lastStandby(MemberRequest request) {
-    return request.kind() == MemberRequest.Kind.REMOVE ? lastStandby(request.member()) : Optional.empty();
+    return request.kind() == MemberRequest.Kind.REMOVE
+        ? lastStandby(request.member())
+        : Optional.empty();
   }
 
   private Optional<OperatorAnswer> lastStandby(NodeId member) {

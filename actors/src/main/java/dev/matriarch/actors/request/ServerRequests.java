@@ -46,7 +46,10 @@ public record ServerRequests(
    * before the previous one is streaming.
    */
   public void restart(
-      RestartRequest request, NodeView view, Supplier<NodeView> latest, ActorRef<OperatorAnswer> replyTo) {
+      RestartRequest request,
+      NodeView view,
+      Supplier<NodeView> latest,
+      ActorRef<OperatorAnswer> replyTo) {
     var obstacle =
         RestartPolicy.obstacle(request.conditions(), view.self(), view.self().serverVersion());
     if (obstacle.isPresent()) {
@@ -59,7 +62,8 @@ public record ServerRequests(
           () -> awaitOtherStandby(latest),
           refusal ->
               refusal.ifPresentOrElse(
-                  it -> replyTo.tell(failed(it)), () -> restartIfItStarts(request, latest.get(), replyTo)));
+                  it -> replyTo.tell(failed(it)),
+                  () -> restartIfItStarts(request, latest.get(), replyTo)));
     }
   }
 
@@ -75,7 +79,8 @@ public record ServerRequests(
     return new LastStandby(view).ofRestart(view.self().node());
   }
 
-  private void restartIfItStarts(RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
+  private void restartIfItStarts(
+      RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
     Runnable begin = () -> beginRestart.accept(request.timeout().orElse(RESTART_TIMEOUT), replyTo);
     if (host.isEmpty() || view.self().state() != PgState.RUNNING) {
       begin.run();
@@ -99,7 +104,7 @@ public record ServerRequests(
     var leader = view.leader().flatMap(it -> Optional.ofNullable(view.members().get(it)));
     var obstacle =
         RestartPolicy.obstacleToRebuild(
-            self, leader, self.state() == PgState.CREATING_REPLICA, request.force())
+                self, leader, self.state() == PgState.CREATING_REPLICA, request.force())
             .or(() -> new LastStandby(view).ofAbsence(self.node()).map(ServerRequests::failed));
     if (obstacle.isPresent()) {
       replyTo.tell(obstacle.get());

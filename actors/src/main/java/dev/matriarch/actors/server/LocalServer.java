@@ -92,7 +92,8 @@ public final class LocalServer {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            VolumeWatch.Found.NONE, 0);
+            VolumeWatch.Found.NONE,
+            0);
   }
 
   private final PostgresHost host;
@@ -366,6 +367,7 @@ public final class LocalServer {
         archive.backlog(),
         unarchived.look(node, archive.backlog(), now),
         BackupReport.of(backup, tests, recoveryNote.look(node)),
-        disks.look(now), sync.periodsAlone());
+        disks.look(now),
+        sync.periodsAlone());
   }
 }

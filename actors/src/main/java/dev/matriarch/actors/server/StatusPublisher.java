@@ -214,7 +214,11 @@ public final class StatusPublisher {
             agent.scope(),
             status,
             detail(node)
-                .with(LoginRules.service(node, now), contact, PlannedStopRules.drains(node), upkeep.periodsAlone()),
+                .with(
+                    LoginRules.service(node, now),
+                    contact,
+                    PlannedStopRules.drains(node),
+                    upkeep.periodsAlone()),
             node.holdsLease(),
             leaseUntil(node),
             node.leader(),
@@ -270,7 +274,8 @@ public final class StatusPublisher {
                 node.tasks().restarting(),
                 Service.AS_OBSERVED,
                 PrimaryContact.History.NONE,
-                false, 0))
+                false,
+                0))
         .orElse(
             node.tasks().restarting()
                 ? InstanceDetail.RESTARTING

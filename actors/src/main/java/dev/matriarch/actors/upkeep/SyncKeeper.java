@@ -44,7 +44,10 @@ public final class SyncKeeper {
   private Optional<String> lastProblem = Optional.empty();
 
   public SyncKeeper(
-      PostgresHost host, Problems problems, Consumer<? super JobReport.SyncWorkEnded> reports, Consumer<Event> events) {
+      PostgresHost host,
+      Problems problems,
+      Consumer<? super JobReport.SyncWorkEnded> reports,
+      Consumer<Event> events) {
     this.events = events;
     this.problems = problems;
     writer = host.resources().syncSetting();
@@ -81,7 +84,12 @@ public final class SyncKeeper {
       logged = SyncText.ALONE;
       LOG.warn(SyncText.ALONE);
       events.accept(
-          Event.of(Instant.now(), Event.Kind.COMMITS_UNREPLICATED, Severity.WARNING, node.self(), SyncText.ALONE));
+          Event.of(
+              Instant.now(),
+              Event.Kind.COMMITS_UNREPLICATED,
+              Severity.WARNING,
+              node.self(),
+              SyncText.ALONE));
     }
   }
 

@@ -25,9 +25,7 @@ final class SyncText {
     var who =
         switch (setting) {
           case SyncSetting.Unset _ ->
-              mode == SyncMode.OFF
-                  ? "replication is asynchronous: synchronous_mode is off"
-                  : ALONE;
+              mode == SyncMode.OFF ? "replication is asynchronous: synchronous_mode is off" : ALONE;
           case SyncSetting.Held _ ->
               "no synchronous standby is available; commits are blocked until one connects";
           case SyncSetting.Members(var set, _) -> "synchronous standbys: " + members(set, leader);

@@ -116,7 +116,11 @@ public final class ClusterChecks {
               "Run `matriarch edit-config -s synchronous_mode=quorum`, or accept that with"
                   + " synchronous_mode=off."));
     }
-    agents.client().config().flatMap(it -> StrictChoice.finding(it, agents.cluster())).ifPresent(findings::add);
+    agents
+        .client()
+        .config()
+        .flatMap(it -> StrictChoice.finding(it, agents.cluster()))
+        .ifPresent(findings::add);
     // A stopped cluster has no failover. Its condition names the cause and the cure.
     if (agents.cluster().stoppedLeader().isPresent()) {
       return findings;

@@ -11,7 +11,9 @@ import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Map;
 import java.util.Optional;
 
-/** Checks that {@code synchronous_mode_strict} was chosen, and that its default fits the members. */
+/**
+ * Checks that {@code synchronous_mode_strict} was chosen, and that its default fits the members.
+ */
 final class StrictChoice {
   private StrictChoice() {}
 
@@ -25,8 +27,10 @@ final class StrictChoice {
     if (!config.hasNonNull(SynchronousKeys.STRICT)) {
       return Optional.of(
           Check.CONFIGURATION.error(
-              "synchronous_mode_strict is not set, so without a standby commits are acknowledged on one host",
-              "Run `matriarch edit-config -s synchronous_mode_strict=after_first_standby`, or accept that with synchronous_mode_strict=false."));
+              "synchronous_mode_strict is not set, so without a standby commits are acknowledged on"
+                  + " one host",
+              "Run `matriarch edit-config -s synchronous_mode_strict=after_first_standby`, or"
+                  + " accept that with synchronous_mode_strict=false."));
     }
     var standbys =
         cluster.members().stream()
@@ -36,8 +40,10 @@ final class StrictChoice {
     return policy.strictness() == Strictness.AFTER_FIRST_STANDBY && standbys == 1
         ? Optional.of(
             Check.CONFIGURATION.warning(
-                "only one standby may be synchronous, so in strict mode its failure or a failover blocks writes",
-                "Add a standby, or set synchronous_mode_strict to false to commit alone, or to true to accept that."))
+                "only one standby may be synchronous, so in strict mode its failure or a failover"
+                    + " blocks writes",
+                "Add a standby, or set synchronous_mode_strict to false to commit alone, or to true"
+                    + " to accept that."))
         : Optional.empty();
   }
 }

@@ -727,7 +727,8 @@ class SetupCommandsTest {
     succeeds("init main --dir ./c 192.0.2.1 192.0.2.2 " + third);
 
     assertThat(dynamic(written("node1")).synchronous().strictness()).isEqualTo(strict);
-    assertThat(text("c/node1/matriarch.yml")).contains("on the primary alone", "synchronous_mode_strict: ");
+    assertThat(text("c/node1/matriarch.yml"))
+        .contains("on the primary alone", "synchronous_mode_strict: ");
   }
 
   @ParameterizedTest

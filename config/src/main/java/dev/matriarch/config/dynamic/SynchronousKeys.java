@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 
 /**
  * The keys of synchronous replication in the dynamic configuration; names and meanings are
- * Patroni's, except for {@code synchronous_catchup_timeout} and {@link Strictness#AFTER_FIRST_STANDBY}, and so is the default, off.
+ * Patroni's, except for {@code synchronous_catchup_timeout} and {@link
+ * Strictness#AFTER_FIRST_STANDBY}, and so is the default, off.
  */
 public final class SynchronousKeys {
   /** The hint for a member name that is not valid for a synchronous standby. */
@@ -34,7 +35,7 @@ public final class SynchronousKeys {
   public static final String STRICT = "synchronous_mode_strict";
 
   private static final int SYNCHRONOUS_TTL_SECONDS = 15;
-    private static final String NODE_COUNT = "synchronous_node_count";
+  private static final String NODE_COUNT = "synchronous_node_count";
   private static final String LAG = "maximum_lag_on_syncnode";
   private static final String CATCH_UP = "synchronous_catchup_timeout";
 
@@ -134,7 +135,8 @@ public final class SynchronousKeys {
     var lag = root.read(LAG, "no limit", "a size", Quantity::bytes).filter(bytes -> bytes > 0);
     return new SyncPolicy(
         mode.orElse(written.isPresent() ? SyncMode.QUORUM : SyncMode.OFF),
-        root.read(STRICT, "false", STRICT_VALUES, SynchronousKeys::strictness).orElse(Strictness.OFF),
+        root.read(STRICT, "false", STRICT_VALUES, SynchronousKeys::strictness)
+            .orElse(Strictness.OFF),
         root.integer(NODE_COUNT, 1, 1),
         lag.map(OptionalLong::of).orElseGet(OptionalLong::empty),
         SyncPolicy.GRACE_PERIOD,

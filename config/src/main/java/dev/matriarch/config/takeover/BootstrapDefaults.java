@@ -17,8 +17,8 @@ import java.util.Map;
 
 /**
  * The defaults of a cluster that takes nothing over. They are written into its first dynamic
- * configuration, because in a stored one a missing {@code synchronous_mode} or {@code synchronous_mode_strict} means off, and missing
- * {@code pgbouncer.databases} mean all.
+ * configuration, because in a stored one a missing {@code synchronous_mode} or {@code
+ * synchronous_mode_strict} means off, and missing {@code pgbouncer.databases} mean all.
  */
 final class BootstrapDefaults {
   private BootstrapDefaults() {}
@@ -48,7 +48,8 @@ final class BootstrapDefaults {
    * the doubt favors the commits. With etcd in priority mode, strict mode would block a single
    * member, and the operator has to choose.
    */
-  private static Map<String, Object> withStrictness(AgentSettings settings, Map<String, Object> dcs) {
+  private static Map<String, Object> withStrictness(
+      AgentSettings settings, Map<String, Object> dcs) {
     var mode = SynchronousKeys.policy(dcs).mode();
     var usesEtcd = settings.store().isPresent();
     if (mode == SyncMode.OFF || (usesEtcd && mode == SyncMode.PRIORITY)) {
@@ -57,7 +58,9 @@ final class BootstrapDefaults {
     var strict = new LinkedHashMap<>(dcs);
     strict.putIfAbsent(
         SynchronousKeys.STRICT,
-        usesEtcd ? Strictness.DEFAULT_TEXT : SynchronousKeys.strictFor(settings.cluster().members().size()));
+        usesEtcd
+            ? Strictness.DEFAULT_TEXT
+            : SynchronousKeys.strictFor(settings.cluster().members().size()));
     return strict;
   }
 

@@ -96,7 +96,8 @@ class SynchronousKeysTest {
         .satisfiesExactly(
             it ->
                 assertThat(it).contains("synchronous_mode is 'quorom': Specify off, on or quorum"),
-            it -> assertThat(it).contains("synchronous_mode_strict is 'maybe': Specify true, false"),
+            it ->
+                assertThat(it).contains("synchronous_mode_strict is 'maybe': Specify true, false"),
             it -> assertThat(it).contains("synchronous_node_count is '0': Specify the number of"),
             it -> assertThat(it).contains("maximum_lag_on_syncnode is '-2': Specify a size"));
   }
@@ -118,7 +119,8 @@ class SynchronousKeysTest {
     assertThat(reading.warnings())
         .containsExactlyInAnyOrder(
             "synchronous_mode is not off, on or quorum: quorum is used instead, as the safe choice",
-            "synchronous_mode_strict is not true, false or after_first_standby: the default, false, is used instead",
+            "synchronous_mode_strict is not true, false or after_first_standby: the default, false,"
+                + " is used instead",
             "synchronous_node_count is 0, below the minimum of 1: the minimum is used instead",
             "maximum_lag_on_syncnode is not a size: the default, no limit, is used instead");
   }

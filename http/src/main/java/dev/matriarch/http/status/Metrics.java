@@ -222,7 +222,8 @@ final class Metrics {
         Metrics::commitsAlone);
     text.head(
         "matriarch_unreplicated_periods_total",
-        "Number of times this primary began to acknowledge commits without a standby in synchronous mode",
+        "Number of times this primary began to acknowledge commits without a standby in synchronous"
+            + " mode",
         "counter");
     text.sample(
         "matriarch_unreplicated_periods_total",

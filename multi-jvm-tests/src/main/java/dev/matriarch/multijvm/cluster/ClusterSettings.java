@@ -28,7 +28,8 @@ public record ClusterSettings(
   }
 
   /**
-   * Asynchronous replication without strict mode, fast failure detection, and servers that need little memory and disk.
+   * Asynchronous replication without strict mode, fast failure detection, and servers that need
+   * little memory and disk.
    *
    * @param lease the {@code ttl}, in whole seconds
    */

@@ -107,8 +107,8 @@ final class SynchronousWinRules {
 
   /**
    * The set of a winner that has compared no WAL. After a major upgrade, the members that hold the
-   * converted data count from the start, also if the winner is not among them. Data that has replaced the cluster's in another way has a
-   * new ID, which the set does not name.
+   * converted data count from the start, also if the winner is not among them. Data that has
+   * replaced the cluster's in another way has a new ID, which the set does not name.
    */
   static SyncSet withoutComparison(Transition turn, ClusterRecord adopted) {
     var sync = adopted.sync().orElseThrow();

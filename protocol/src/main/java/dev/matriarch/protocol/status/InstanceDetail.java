@@ -57,7 +57,8 @@ public record InstanceDetail(
           true,
           Service.AS_OBSERVED,
           PrimaryContact.History.NONE,
-          false, 0);
+          false,
+          0);
 
   /** The details of a server that is neither fenced nor restarting. */
   public InstanceDetail(
@@ -80,7 +81,8 @@ public record InstanceDetail(
         false,
         Service.AS_OBSERVED,
         PrimaryContact.History.NONE,
-        false, 0);
+        false,
+        0);
   }
 
   /** The details of a server that accepts no connections. */
@@ -97,7 +99,8 @@ public record InstanceDetail(
         false,
         Service.AS_OBSERVED,
         PrimaryContact.History.NONE,
-        false, 0);
+        false,
+        0);
   }
 
   public InstanceDetail {
@@ -109,7 +112,8 @@ public record InstanceDetail(
     return with(next, primary, draining, periodsAlone);
   }
 
-  public InstanceDetail with(Service next, PrimaryContact.History contact, boolean drains, long periods) {
+  public InstanceDetail with(
+      Service next, PrimaryContact.History contact, boolean drains, long periods) {
     return new InstanceDetail(
         postmasterStart,
         postmasterStartEpochSeconds,
@@ -122,6 +126,7 @@ public record InstanceDetail(
         restarting,
         next,
         contact,
-        drains, periods);
+        drains,
+        periods);
   }
 }

@@ -96,7 +96,8 @@ public final class SyncPlan {
   private SyncSet next(SyncSet wanted) {
     var leader = view.leader().node();
     if (policy.keepsStandby(view.record())) {
-      return SyncRoute.nextWithStandby(leader, view.record().orElseThrow(), wanted, view::retentionRank);
+      return SyncRoute.nextWithStandby(
+          leader, view.record().orElseThrow(), wanted, view::retentionRank);
     }
     return view.leader().isOfMember() && policy.mode() == SyncMode.PRIORITY && view.mayHavePatroni()
         ? SyncRoute.nextFullyReplicated(leader, view.record(), wanted)

@@ -76,20 +76,29 @@ public record SyncPolicy(
       int nodeCount,
       OptionalLong lagMaxBytes,
       Duration gracePeriod) {
-    this(mode, strict ? Strictness.ALWAYS : Strictness.OFF, nodeCount, lagMaxBytes, gracePeriod, Placement.ANYWHERE, CATCH_UP_TIMEOUT);
+    this(
+        mode,
+        strict ? Strictness.ALWAYS : Strictness.OFF,
+        nodeCount,
+        lagMaxBytes,
+        gracePeriod,
+        Placement.ANYWHERE,
+        CATCH_UP_TIMEOUT);
   }
 
   public SyncPolicy with(Placement other) {
-    return new SyncPolicy(mode, strictness, nodeCount, lagMaxBytes, gracePeriod, other, catchUpTimeout);
+    return new SyncPolicy(
+        mode, strictness, nodeCount, lagMaxBytes, gracePeriod, other, catchUpTimeout);
   }
 
   public SyncPolicy with(Strictness other) {
-    return new SyncPolicy(mode, other, nodeCount, lagMaxBytes, gracePeriod, placement, catchUpTimeout);
+    return new SyncPolicy(
+        mode, other, nodeCount, lagMaxBytes, gracePeriod, placement, catchUpTimeout);
   }
 
   /**
-   * The policy in force under a record. With etcd in priority mode, Patroni's rules make the set the
-   * leader alone in an ordinary failover, so that set must not release commits.
+   * The policy in force under a record. With etcd in priority mode, Patroni's rules make the set
+   * the leader alone in an ordinary failover, so that set must not release commits.
    */
   public SyncPolicy under(Optional<ClusterRecord> record) {
     return strictness == Strictness.AFTER_FIRST_STANDBY
@@ -104,7 +113,9 @@ public record SyncPolicy(
     return strictness == Strictness.ALWAYS && mode != SyncMode.OFF;
   }
 
-  /** Whether {@code set} must not shrink to the leader alone, because that would release commits. */
+  /**
+   * Whether {@code set} must not shrink to the leader alone, because that would release commits.
+   */
   public boolean keepsStandby(Optional<SyncSet> set) {
     return strictness == Strictness.AFTER_FIRST_STANDBY
         && mode != SyncMode.OFF
@@ -113,7 +124,8 @@ public record SyncPolicy(
 
   /** Whether commits would wait if all standbys failed now. */
   public boolean requiresStandby(Optional<ClusterRecord> record) {
-    return under(record).blocksWithoutStandby() || keepsStandby(record.flatMap(ClusterRecord::sync));
+    return under(record).blocksWithoutStandby()
+        || keepsStandby(record.flatMap(ClusterRecord::sync));
   }
 
   /** Whether commits wait rather than be acknowledged on one site alone. */

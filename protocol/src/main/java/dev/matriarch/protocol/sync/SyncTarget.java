@@ -27,7 +27,10 @@ final class SyncTarget {
     var placement = policy.placement();
     var eligible = withoutSpareCascaded(policy, eligible(policy, view));
     if (eligible.isEmpty()) {
-      return policy.blocksWithoutStandby() || policy.keepsStandby(view.record()) || awaitsMember(policy, view) || awaitsCatchUp(policy, view)
+      return policy.blocksWithoutStandby()
+              || policy.keepsStandby(view.record())
+              || awaitsMember(policy, view)
+              || awaitsCatchUp(policy, view)
           ? view.record()
           : Optional.of(new SyncSet(Set.of(view.leader()), 1));
     }

@@ -72,7 +72,9 @@ final class Commits {
   void chosen(ClusterRecord record) {
     if (record.sync().isPresent()) {
       guaranteed.put(record.timeline(), record.sync().get().copies());
-      if (record.sync().get().copies() > 1 && !record.awaitsFirstLeader() && record.term() >= givenUpIn) {
+      if (record.sync().get().copies() > 1
+          && !record.awaitsFirstLeader()
+          && record.term() >= givenUpIn) {
         standbySince = standbySince.or(() -> Optional.of(record.term()));
       }
     }
@@ -82,7 +84,9 @@ final class Commits {
     return switch (world.syncConfig.lasting()) {
       case OFF -> false;
       case AFTER_FIRST_STANDBY ->
-          standbySince.filter(it -> terms.getOrDefault(primary.postgres.timeline(), 0L) >= it).isPresent();
+          standbySince
+              .filter(it -> terms.getOrDefault(primary.postgres.timeline(), 0L) >= it)
+              .isPresent();
       case ALWAYS -> true;
     };
   }

@@ -105,7 +105,8 @@ final class Sites {
 
   /** The primary has acknowledged the commits up to {@code end}. */
   void acknowledged(ElectionHost primary, long end) {
-    if (rule.equals(Optional.of(CrossSite.REMOTE_ONLY)) && world.syncConfig.lasting() == Strictness.ALWAYS) {
+    if (rule.equals(Optional.of(CrossSite.REMOTE_ONLY))
+        && world.syncConfig.lasting() == Strictness.ALWAYS) {
       Violation.require(
           primary
               .postgres

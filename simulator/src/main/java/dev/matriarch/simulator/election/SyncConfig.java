@@ -95,7 +95,10 @@ final class SyncConfig {
 
   /** The strictness that holds for the whole run. */
   Strictness lasting() {
-    return first.filter(_ -> !world.setup.modeChanges()).map(SyncPolicy::strictness).orElse(Strictness.OFF);
+    return first
+        .filter(_ -> !world.setup.modeChanges())
+        .map(SyncPolicy::strictness)
+        .orElse(Strictness.OFF);
   }
 
   /**

@@ -45,7 +45,10 @@ final class Commits {
     long end = primary.postgres.replication.acknowledgeable().orElse(-1L);
     if (end >= 0 && world.strictness != Strictness.OFF) {
       var isConfirmed = primary.postgres.replication.confirming(end).findAny().isPresent();
-      var set = primary.agent instanceof EtcdAgent agent ? agent.view().known().flatMap(ClusterRecord::sync) : Optional.<SyncSet>empty();
+      var set =
+          primary.agent instanceof EtcdAgent agent
+              ? agent.view().known().flatMap(ClusterRecord::sync)
+              : Optional.<SyncSet>empty();
       if (isConfirmed && set.filter(it -> it.copies() > 1).isPresent()) {
         standbySince = standbySince.or(() -> Optional.of(primary.postgres.timeline()));
       }

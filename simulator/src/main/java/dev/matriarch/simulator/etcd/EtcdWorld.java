@@ -59,7 +59,10 @@ public final class EtcdWorld extends World<EtcdHost> {
     leaves = off.map(EtcdRule::needsLeaving).orElse(seed % 3 == 0) && setup.patroni() == 0;
     fills =
         setup.patroni() == 0 && off.map(it -> it == EtcdRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
-    strictness = off.isEmpty() && setup.patroni() == 0 && seed % 13 < 5 ? Strictness.AFTER_FIRST_STANDBY : Strictness.OFF;
+    strictness =
+        off.isEmpty() && setup.patroni() == 0 && seed % 13 < 5
+            ? Strictness.AFTER_FIRST_STANDBY
+            : Strictness.OFF;
     // The adoption suspends the faults, which would end those of slots and clients.
     var isPlain = !Slots.areIn(seed) && !Clients.areIn(seed);
     adopts =
@@ -136,7 +139,8 @@ public final class EtcdWorld extends World<EtcdHost> {
   protected DynamicSettings settings(Map<String, Object> config) {
     var policy =
         new SyncPolicy(
-            setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD).with(strictness);
+                setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD)
+            .with(strictness);
     return conditions.settings(
         ttl(config).orElse(setup.timing().ttl()),
         DetectionSettings.DEFAULT,

@@ -47,7 +47,8 @@ public record Surroundings(
     if (setup.isOnlyDisturbed()) {
       var mode = dice.of(List.of(SyncMode.PRIORITY, SyncMode.QUORUM));
       var policy =
-          new SyncPolicy(mode, false, 1, OptionalLong.empty(), Duration.ofMillis(500)).with(strictness(dice));
+          new SyncPolicy(mode, false, 1, OptionalLong.empty(), Duration.ofMillis(500))
+              .with(strictness(dice));
       return new Surroundings(Optional.of(policy), 0, false, false, false, false, false);
     }
     if (mutation == Mutation.FULL_REPLAY_NOT_AWAITED) {

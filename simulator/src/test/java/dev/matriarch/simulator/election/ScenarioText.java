@@ -26,7 +26,8 @@ record ScenarioText(
   private static final String SCRIPT = "--- script";
   private static final String TRACE = "--- trace";
   private static final Pattern TIME = Pattern.compile("(\\d+(?:\\.\\d+)?)(ms|s)");
-  private static final Pattern POLICY = Pattern.compile("(on|quorum)( strict| after_first_standby)?(?: count (\\d+))?");
+  private static final Pattern POLICY =
+      Pattern.compile("(on|quorum)( strict| after_first_standby)?(?: count (\\d+))?");
   private static final Set<String> SETTINGS =
       Set.of(
           "members",
@@ -132,15 +133,17 @@ record ScenarioText(
     check(found.matches(), "'%s' is no policy such as 'quorum strict count 2'".formatted(text));
     var count = found.group(3) == null ? 1 : Integer.parseInt(found.group(3));
     return new SyncPolicy(
-        found.group(1).equals("on") ? SyncMode.PRIORITY : SyncMode.QUORUM,
-        false,
-        count,
-        OptionalLong.empty(),
-        SyncPolicy.GRACE_PERIOD).with(switch (found.group(2)) {
-          case null -> Strictness.OFF;
-          case " strict" -> Strictness.ALWAYS;
-          default -> Strictness.AFTER_FIRST_STANDBY;
-        });
+            found.group(1).equals("on") ? SyncMode.PRIORITY : SyncMode.QUORUM,
+            false,
+            count,
+            OptionalLong.empty(),
+            SyncPolicy.GRACE_PERIOD)
+        .with(
+            switch (found.group(2)) {
+              case null -> Strictness.OFF;
+              case " strict" -> Strictness.ALWAYS;
+              default -> Strictness.AFTER_FIRST_STANDBY;
+            });
   }
 
   /** The whole file with this trace. */

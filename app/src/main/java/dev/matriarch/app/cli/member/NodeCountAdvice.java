@@ -44,10 +44,16 @@ final class NodeCountAdvice {
     var command = "run: matriarch edit-config -s synchronous_mode_strict=";
     return switch (policy.strictness()) {
       case OFF ->
-          Optional.of("With two standbys, no commit needs to be on one host alone. To ensure that, " + command + Strictness.DEFAULT_TEXT)
+          Optional.of(
+                  "With two standbys, no commit needs to be on one host alone. To ensure that, "
+                      + command
+                      + Strictness.DEFAULT_TEXT)
               .filter(_ -> standbys == 2);
       case AFTER_FIRST_STANDBY ->
-          Optional.of("With one standby, any failure blocks writes. To commit on one host instead, " + command + false)
+          Optional.of(
+                  "With one standby, any failure blocks writes. To commit on one host instead, "
+                      + command
+                      + false)
               .filter(_ -> standbys == 1);
       case ALWAYS -> Optional.empty();
     };

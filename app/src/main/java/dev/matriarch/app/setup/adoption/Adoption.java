@@ -252,7 +252,8 @@ final class Adoption implements DataOrigin {
 
   @Override
   public Map<String, ?> local(Member member) {
-    var bootstrap = new TreeMap<String, Object>(Map.of("system_identifier", server.systemIdentifier()));
+    var bootstrap =
+        new TreeMap<String, Object>(Map.of("system_identifier", server.systemIdentifier()));
     if (options.isStrict()) {
       // With true, the applications' commits would hang during the first clone.
       bootstrap.put("dcs", Map.of(SynchronousKeys.STRICT, Strictness.DEFAULT_TEXT));

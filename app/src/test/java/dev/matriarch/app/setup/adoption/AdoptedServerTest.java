@@ -242,7 +242,8 @@ final class AdoptedServerTest {
             "hostssl all app,\"a  #b\",other 10.1.0.0/16 md5",
             "hostssl all all 10.2.0.0/16 md5",
             "host all all all reject");
-    assertThat(settings.bootstrap().dcs()).containsEntry("synchronous_mode_strict", "after_first_standby");
+    assertThat(settings.bootstrap().dcs())
+        .containsEntry("synchronous_mode_strict", "after_first_standby");
     assertThat(postgres.superuser().password()).isEmpty();
     assertThat(postgres.replication().username()).isEqualTo("matriarch_replicator");
     assertThat(adoption.summary())

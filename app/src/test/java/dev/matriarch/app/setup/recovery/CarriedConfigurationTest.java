@@ -53,7 +53,13 @@ class CarriedConfigurationTest {
     var carried = carry(false, "10.1.0.1");
 
     assertThat(carried.config())
-        .containsOnlyKeys("synchronous_mode", "synchronous_mode_strict", "security", "backup", "slots", "postgresql")
+        .containsOnlyKeys(
+            "synchronous_mode",
+            "synchronous_mode_strict",
+            "security",
+            "backup",
+            "slots",
+            "postgresql")
         .containsEntry("synchronous_mode_strict", false)
         .containsEntry("backup", Map.of("stanza", "main", "retention", 9));
     assertThat(carried.config().toString())

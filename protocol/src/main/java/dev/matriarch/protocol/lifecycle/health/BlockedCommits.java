@@ -25,6 +25,9 @@ public final class BlockedCommits {
         .filter(it ->
             it.walSenders().stream().noneMatch(sender -> CONFIRMING.contains(sender.syncState())))
         .map(_ -> ConditionCode.COMMITS_BLOCKED.of("has no synchronous standby, so commits wait"))
-        .map(it -> it.advise("Start or repair a standby. To commit without one, run `matriarch edit-config -s synchronous_mode_strict=false`"));
+        .map(it ->
+            it.advise(
+                "Start or repair a standby. To commit without one, run `matriarch edit-config -s"
+                    + " synchronous_mode_strict=false`"));
   }
 }

@@ -123,10 +123,7 @@ public final class OutageRules {
     ElectionReport.send(turn);
     turn.emit(
         new NodeEffect.ProposeUpgrade(
-            new RecordChange.Upgrade(
-                data.change(),
-                outage.get().term(),
-                holders)));
+            new RecordChange.Upgrade(data.change(), outage.get().term(), holders)));
     turn.emitLast(
         new NodeEffect.Answer(
             outage.get().id(),

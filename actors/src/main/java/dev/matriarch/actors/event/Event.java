@@ -50,7 +50,8 @@ public record Event(String id, Instant at, Map<String, String> fields) {
     REQUEST,
     REQUEST_REFUSED,
     WAL_NOT_KEPT,
-    SUBSCRIPTION_PROTECTED;
+    SUBSCRIPTION_PROTECTED,
+    COMMITS_UNREPLICATED;
 
     private final String text = name().toLowerCase(Locale.ROOT);
   }

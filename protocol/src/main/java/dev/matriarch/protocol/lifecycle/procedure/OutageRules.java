@@ -113,14 +113,17 @@ public final class OutageRules {
       abort(turn, "PostgreSQL has run since the data was converted");
       return false;
     }
+    var node = turn.node();
+    var holders = node.syncSet().flatMap(it -> ofHolders(node, it, data));
+    if (holders.isEmpty() && node.syncPolicy(node.self()).keepsStandby(node.syncSet())) {
+      abort(turn, "no standby that may be synchronous has linked its data");
+      return false;
+    }
     set(turn, outage.get().in(Outage.Stage.PROPOSED, outage.get().until()));
     ElectionReport.send(turn);
     turn.emit(
         new NodeEffect.ProposeUpgrade(
-            new RecordChange.Upgrade(
-                data.change(),
-                outage.get().term(),
-                turn.node().syncSet().flatMap(it -> ofHolders(turn.node(), it, data)))));
+            new RecordChange.Upgrade(data.change(), outage.get().term(), holders)));
     turn.emitLast(
         new NodeEffect.Answer(
             outage.get().id(),

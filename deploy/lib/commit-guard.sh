@@ -13,13 +13,13 @@ source "$here/unpack.sh"
 # shellcheck source=deploy/src/main/dist/libexec/server-programs.sh
 source "$here/../src/main/dist/libexec/server-programs.sh"
 
-readonly source=$here/../src/main/c/commit_guard.c
+readonly sources=$here/../src/main/c
 # PostgreSQL's headers require the first three.
 readonly flags=(-D_GNU_SOURCE -fwrapv -fno-strict-aliasing -std=gnu11 -O2 -fPIC -shared -s -fstack-protector-strong '-Wl,-z,relro,-z,now'
   -Wall -Wextra -Wno-unused-parameter -Werror)
 
 choose_directory() {
-  unpack_for commit-guard "$({ cat "$source" && echo "${flags[*]}"; } | sha256sum | cut -c 1-12)-$1"
+  unpack_for commit-guard "$({ cat "$sources"/*.[ch] && echo "${flags[*]}"; } | sha256sum | cut -c 1-12)-$1"
   unpack_what="the commit guard for PostgreSQL ${2:-}"
 }
 
@@ -32,7 +32,7 @@ compile() {
   command -v "$compiler" >/dev/null || die "$compiler is not installed"
   headers=$("$here/postgresql-headers.sh" "$major" "$cpu") || exit
   mkdir -p "${library%/*}"
-  "$compiler" "${flags[@]}" -isystem "$headers" -o "$library.$$" "$source" || exit 1
+  "$compiler" "${flags[@]}" -isystem "$headers" -o "$library.$$" "$sources"/*.c || exit 1
   if grep -aoE 'GLIBC_[0-9A-Z_.]+' "$library.$$" | grep -vxE 'GLIBC_2[.]([0-9]|1[0-7])([.][0-9]+)?' >&2; then
     rm "$library.$$"
     echo 'error: the commit guard must load with glibc 2.17, but requires the versions above' >&2

@@ -2,7 +2,7 @@
  * Keeps a cancel request from ending a commit's wait for synchronous standbys, which PostgreSQL would report as a success.
  * Cancel requests, statement_timeout and lock_timeout all arrive as SIGINT, so that signal is only recorded during a commit.
  */
-#include "postgres.h"
+#include "commit_guard.h"
 
 #include <signal.h>
 
@@ -10,7 +10,6 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "tcop/pquery.h"
-#include "tcop/utility.h"
 #include "utils/guc.h"
 
 PG_MODULE_MAGIC;
@@ -54,25 +53,13 @@ static void on_transaction_event(XactEvent event, void *unused) {
   }
 }
 
-/* These statements wait for standbys without any transaction event. */
-static bool ends_prepared_transaction(Node *statement) {
-  return IsA(statement, TransactionStmt) && (((TransactionStmt *) statement)->kind == TRANS_STMT_COMMIT_PREPARED ||
-                                             ((TransactionStmt *) statement)->kind == TRANS_STMT_ROLLBACK_PREPARED);
-}
-
-#if PG_VERSION_NUM >= 140000
-#define SINCE_14(parameter) parameter,
-#else
-#define SINCE_14(parameter)
-#endif
-
-static void on_utility(PlannedStmt *plan, const char *text, SINCE_14(bool read_only) ProcessUtilityContext context,
-                       ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *receiver, QueryCompletion *completion) {
+/* The end of a prepared transaction waits for standbys without any transaction event. */
+static void on_utility(UTILITY_PARAMETERS) {
   volatile bool holds = ends_prepared_transaction(plan->utilityStmt);
 
   if (holds) hold_cancels();
   PG_TRY();
-  next_hook(plan, text, SINCE_14(read_only) context, parameters, environment, receiver, completion);
+  next_hook(UTILITY_ARGUMENTS);
   PG_FINALLY();
   if (holds) release_cancels(false);
   PG_END_TRY();
@@ -97,4 +84,6 @@ void _PG_init(void) {
   RegisterXactCallback(on_transaction_event, NULL);
   next_hook = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
   ProcessUtility_hook = on_utility;
+  /* Last, so that its wait comes before cancel requests are held. */
+  hide_unconfirmed_commits();
 }

@@ -5,11 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
-import dev.matriarch.postgres.connection.Sql;
-import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessId;
-import dev.matriarch.postgres.sql.SyncWaitProbe;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Endpoint;
@@ -23,12 +20,9 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterEach;
@@ -49,8 +43,6 @@ class PlannedStopTest {
 
   /** Longer than the limit for WAL senders in asynchronous mode. */
   private static final Duration PAST_THE_LIMIT = Duration.ofSeconds(7);
-
-  private static final int RETRIES = 30;
 
   enum Request {
     SWITCHOVER,
@@ -206,68 +198,6 @@ class PlannedStopTest {
                   .formatted(pids));
       assertThat(build).failsWithin(TestHost.PATIENCE);
     }
-  }
-
-  /** A fast shutdown shows the waiting row to the sessions that it has not signaled yet. */
-  @ParameterizedTest
-  @EnumSource(names = {"RESTART", "AGENT_STOP"})
-  void noRetrySucceedsBecauseOfACommitThatNoStandbyConfirms(Request request) throws Exception {
-    host.execute("CREATE TABLE orders (id int PRIMARY KEY)");
-    host.execute("ALTER SYSTEM SET synchronous_standby_names = absent");
-    host.execute("SELECT pg_reload_conf()");
-    var local = host.postgres.local();
-    try (var control = host.connect();
-        var probe = new SyncWaitProbe(local, control, TestHost.PATIENCE)) {
-      TestHost.eventually(
-          "commits wait",
-          () -> {
-            probe.commit();
-            return probe.waits();
-          });
-    }
-    // The postmaster signals its children newest first.
-    var older = connections(RETRIES);
-    var first = insert(host.connect());
-    TestHost.eventually("the commit waits", () -> isActive("wait_event = 'SyncRep'"));
-    var retries = older.stream().map(PlannedStopTest::insert).toList();
-    var blocked = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'transactionid'";
-    TestHost.eventually("the retries wait", () -> host.answers(blocked, "" + retries.size()));
-
-    ask(request);
-
-    assertThat(first.get(TestHost.PATIENCE.toSeconds(), TimeUnit.SECONDS)).isFalse();
-    assertThat(retries.stream().filter(CompletableFuture::join).count()).as("successes").isZero();
-    assertThat(host.postgres.resources().guardian().serverLog())
-        .content()
-        .contains("received immediate shutdown request");
-    switch (request) {
-      case RESTART -> completes(request);
-      case AGENT_STOP, SWITCHOVER -> assertThat(givenUp().upTo()).as("a clean end").isEmpty();
-    }
-  }
-
-  private List<Connection> connections(int count) throws SQLException {
-    var all = new ArrayList<Connection>();
-    while (all.size() < count) {
-      all.add(host.connect());
-    }
-    return all;
-  }
-
-  /** Completes with whether the client was told of success, and closes the connection. */
-  private static CompletableFuture<Boolean> insert(Connection client) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          var succeeded = false;
-          try (client) {
-            Sql.execute(client, "INSERT INTO orders VALUES (1) ON CONFLICT DO NOTHING");
-            succeeded = true;
-          } catch (SQLException _) {
-            // The server has ended the session.
-          }
-          return succeeded;
-        },
-        work -> BackgroundTask.start("client", work));
   }
 
   private void ask(Request request) throws Exception {

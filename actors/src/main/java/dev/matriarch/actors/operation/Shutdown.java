@@ -9,7 +9,6 @@ import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.DrainingStop;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.RunningPostmaster;
-import dev.matriarch.postgres.process.WaitingCommit;
 import dev.matriarch.postgres.sql.MemberSenders;
 import dev.matriarch.protocol.lifecycle.request.WalSenderWait;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -17,7 +16,6 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
-import dev.matriarch.protocol.lifecycle.stop.WaitingCommitRules;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -28,7 +26,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +33,6 @@ import org.slf4j.LoggerFactory;
 /** The blocking work of each {@link StopMode}. */
 record Shutdown(PostgresHost host, NodeInbox inbox, NodeState node) {
   private static final Duration FAILING_STOP_TIMEOUT = Duration.ofSeconds(1);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(10);
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
   OperationResult run(StopMode mode) {
@@ -46,7 +42,7 @@ record Shutdown(PostgresHost host, NodeInbox inbox, NodeState node) {
           .ifPresent(this::beforeStop);
     }
     var outcome =
-        switch (safe(mode)) {
+        switch (mode) {
           case IMMEDIATE -> host.stop(true);
           case FAST -> host.stopFast(slots(), PgStop.DRAIN);
           case FAILING -> stopFailing();
@@ -62,36 +58,6 @@ record Shutdown(PostgresHost host, NodeInbox inbox, NodeState node) {
         Operation.STOP,
         outcome,
         held ? new OperationResult.Learned.StuckInKernel() : new OperationResult.Learned.Nothing());
-  }
-
-  /** See {@link WaitingCommitRules}. */
-  private StopMode safe(StopMode mode) {
-    if (!WaitingCommitRules.appliesTo(mode)) {
-      return mode;
-    }
-    var began = HostClock.now();
-    var first = WaitingCommit.in(host.dataDir());
-    var current = first;
-    while (true) {
-      switch (WaitingCommitRules.judge(mode, first, current, HostClock.now().minus(began))) {
-        case STOP_AS_PLANNED -> {
-          return mode;
-        }
-        case STOP_IMMEDIATELY -> {
-          LOG.warn(
-              "no standby confirms the waiting commits; stopping PostgreSQL in immediate mode, so"
-                  + " that no client sees their rows");
-          return StopMode.IMMEDIATE;
-        }
-        case LOOK_AGAIN -> {
-          if (Thread.currentThread().isInterrupted()) {
-            return StopMode.IMMEDIATE;
-          }
-          LockSupport.parkNanos(LOOK_EVERY.toNanos());
-          current = WaitingCommit.in(host.dataDir());
-        }
-      }
-    }
   }
 
   private void report(ControlData control) {

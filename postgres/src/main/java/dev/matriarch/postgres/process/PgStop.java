@@ -101,14 +101,14 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     if (ProcessExit.await(postmaster, PROMPT)) {
       return true;
     }
-    ServerProcesses.endingFirst(postmaster).forEach(it -> it.signal(PosixCalls.SIGTERM));
+    // The commit guard hides the rows of waiting commits only if the postmaster ends their sessions.
+    if (!isPrimary()) {
+      ServerProcesses.endingFirst(postmaster).forEach(it -> it.signal(PosixCalls.SIGTERM));
+    }
     var exit = ProcessExit.watch(postmaster);
     for (var left = timeout.minus(PROMPT); left.isPositive(); left = left.minus(LOOK_EVERY)) {
       ArchiveCommands.cancelAtShutdown(dataDir, postmaster);
-      if (ShutdownBlockers.areAllThatIsLeft(postmaster)
-          && ControlFile.read(dataDir)
-              .filter(it -> it.state() == ControlData.State.IN_PRODUCTION)
-              .isPresent()) {
+      if (ShutdownBlockers.areAllThatIsLeft(postmaster) && isPrimary()) {
         blockers.unblock(postmaster);
       }
       if (ProcessExit.await(exit, LOOK_EVERY)) {
@@ -116,6 +116,12 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
       }
     }
     return false;
+  }
+
+  private boolean isPrimary() {
+    return ControlFile.read(dataDir)
+        .filter(it -> it.state() == ControlData.State.IN_PRODUCTION)
+        .isPresent();
   }
 
   private Outcome withoutOrphans(String done) {

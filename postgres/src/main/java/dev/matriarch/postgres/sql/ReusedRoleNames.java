@@ -23,11 +23,17 @@ final class ReusedRoleNames {
       "SELECT DISTINCT usesysid, usename FROM pg_stat_activity WHERE backend_type = 'client"
           + " backend' AND usename IS NOT NULL";
 
-  /** A row for each session of a former login, which says whether it was ended. */
+  /**
+   * A row for each session of a former login, which says whether it was ended. One that waits for a
+   * standby is left for a later call, because its end would show its commit.
+   */
   private static final String END_IF_REUSED =
-      "SELECT CASE WHEN EXISTS (SELECT FROM pg_roles WHERE rolname = ? AND oid <> usesysid) THEN"
-          + " pg_terminate_backend(pid) END FROM pg_stat_activity WHERE backend_type = 'client"
-          + " backend' AND usesysid = ?::oid AND backend_start < ?::timestamptz";
+      """
+      SELECT CASE WHEN EXISTS (SELECT FROM pg_roles WHERE rolname = ? AND oid <> usesysid)
+                   AND wait_event IS DISTINCT FROM 'SyncRep' THEN pg_terminate_backend(pid) END
+        FROM pg_stat_activity
+       WHERE backend_type = 'client backend' AND usesysid = ?::oid AND backend_start < ?::timestamptz\
+      """;
 
   private record Login(String roleId, String name) {}
 

@@ -99,12 +99,13 @@ static void watch_for_the_end(void) {
 
 /* The postmaster signals the sessions one by one, and this one's turn may come after the client has its answer. */
 static void end_with_the_server(void) {
-  if (MyBackendType == B_BACKEND && (server->is_ending || !PostmasterIsAlive()))
+  if (MyBackendType == B_BACKEND && !proc_exit_inprogress && (server->is_ending || !PostmasterIsAlive()))
     ereport(FATAL, errcode(ERRCODE_ADMIN_SHUTDOWN), errmsg("terminating connection because the server is shutting down"));
 }
 
 static bool is_set(const char *parameter) { return parameter && *parameter; }
 
+/* What a promoted standby has received is on two hosts. Merely asking for WAL sets both of these positions alike. */
 static bool has_streamed(void) {
   XLogRecPtr before_last_write;
 
@@ -202,8 +203,12 @@ static void on_utility(UTILITY_PARAMETERS) {
 }
 
 static void on_transaction_event(XactEvent event, void *unused) {
-  /* A subscription's worker begins with a transaction. Then it tells the publisher to forget all that this server has applied. */
-  if (event == XACT_EVENT_PRE_COMMIT && IsLogicalWorker() && needs_standbys() && may_have_unconfirmed_commits()) wait_for_standbys();
+  if (event == XACT_EVENT_PRE_COMMIT) {
+    /* Triggers and the unread parts of a WITH query run after the executor's hook. */
+    end_with_the_server();
+    /* A subscription's worker begins with a transaction. Then it tells the publisher to forget all that this server has applied. */
+    if (IsLogicalWorker() && !proc_exit_inprogress && needs_standbys() && may_have_unconfirmed_commits()) wait_for_standbys();
+  }
   /* The postmaster's death also ends a commit's wait. This runs before its locks are released; others may learn of the death later. */
   if (ProcDiePending && IsUnderPostmaster && !PostmasterIsAliveInternal()) server->is_ending = true;
 }

@@ -26,10 +26,11 @@ final class SharedBuffers {
   /** The function writes a little WAL, which an idle server should not. */
   private static final int NEW_BUFFERS_MIN = 256;
 
-  // The replication role disables event triggers.
+  // The replication role disables event triggers. DDL would wait for standbys after a restart.
   private static final String DECLARE =
       """
       SET LOCAL session_replication_role = replica;
+      SET LOCAL synchronous_commit = local;
       SET LOCAL log_statement = none;
       SET LOCAL work_mem = '64MB';
       CREATE FUNCTION pg_temp.matriarch_buffers(OUT id int, OUT relation oid, OUT space oid,

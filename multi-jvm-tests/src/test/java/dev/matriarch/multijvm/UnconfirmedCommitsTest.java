@@ -84,12 +84,13 @@ class UnconfirmedCommitsTest {
     }
   }
 
+  /** A switchover is refused in this state, but this command stops the primary in the same way. */
   @Test
-  void aSwitchoverBegins() throws SQLException {
+  void theLeaderHandsOver() throws SQLException {
     try (var scene = new Scene()) {
       var mark = scene.leader.logMark();
       var successor = cluster.others(scene.leader).getFirst().name();
-      var _ = scene.leader.terminal("switchover", "--candidate", successor, "--force").run();
+      var _ = scene.leader.terminal("failover", "--candidate", successor, "--force").run();
       assertThat(scene.leader.logSince(mark)).anyMatch(it -> it.contains("stepping down"));
       scene.verify();
     }

@@ -119,6 +119,7 @@ class UnconfirmedCommitsTest {
     private final ExecutorService clients = Executors.newCachedThreadPool();
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
     private final Set<String> shown = ConcurrentHashMap.newKeySet();
+    private volatile String walEnd = "FFFFFFFF/0";
     private boolean isCut;
 
     Scene() throws SQLException {
@@ -140,6 +141,7 @@ class UnconfirmedCommitsTest {
         repeat(connect(), INSERT.formatted(row));
       }
       await("waiting commits", () -> sessions("wait_event = 'SyncRep'").size() == ROWS);
+      walEnd = leader.query("SELECT pg_current_wal_flush_lsn()").getFirst();
       for (var row = 0; row < ROWS; row++) {
         repeat(retries.get(row), INSERT.formatted(row));
       }
@@ -176,6 +178,12 @@ class UnconfirmedCommitsTest {
       assertThat(primary.query("SELECT n FROM t WHERE n = 0")).hasSize(1);
     }
 
+    /** A candidate can fetch the WAL through the agents. */
+    private boolean isCopied() {
+      var hasAll = "SELECT 1 WHERE pg_last_wal_replay_lsn() >= '%s'".formatted(walEnd);
+      return cluster.others(leader).stream().anyMatch(it -> it.tryQuery(hasAll).isPresent());
+    }
+
     private boolean holdsClients(String condition) {
       return leader
           .tryQuery(SESSIONS.formatted("wait_event_type = 'Extension' AND " + condition))
@@ -200,7 +208,8 @@ class UnconfirmedCommitsTest {
         while (!clients.isShutdown()) {
           try (var open = connection.isPresent() ? connection.get() : connect();
               var statement = open.createStatement()) {
-            if (!statement.execute(sql) || statement.getResultSet().next()) {
+            var isFound = !statement.execute(sql) || statement.getResultSet().next();
+            if (isFound && !isCopied()) {
               shown.add(sql);
             }
           } catch (SQLException _) {

@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.life.LifeRun;
 import dev.matriarch.multijvm.life.LifeStep;
@@ -122,6 +123,12 @@ final class Chaos extends ClusterProgram {
   private Map<String, String> set = new LinkedHashMap<>();
 
   @Option(
+      names = "--postgresql",
+      paramLabel = "N",
+      description = "the major version, 13 to 19, which is downloaded if necessary (default: the newest installed)")
+  private int postgresql;
+
+  @Option(
       names = "--print",
       paramLabel = "N",
       description = "print the first so many rounds of the schedule, and do nothing")
@@ -233,7 +240,11 @@ final class Chaos extends ClusterProgram {
       out.println(settings.drawn(print));
       return 0;
     }
-    say(settings.replay(settings.first() - 1 + Math.min(rounds, 9999)));
+    if (isGiven("--postgresql")) {
+      require("--postgresql", postgresql, 13, 19);
+      PostgresPrograms.of(postgresql).makeUsual();
+    }
+    say(ChaosRun.replay(settings, settings.first() - 1 + Math.min(rounds, 9999)));
     var result =
         ChaosRun.run(
             settings, Path.of(System.getProperty("basedir", ""), "target/chaos"), this::sayNow);

@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.chaos;
 
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.report.AgentRoles;
@@ -49,8 +50,6 @@ public final class ChaosRun {
   private Optional<Epoch> epoch = Optional.empty();
   private int next;
   private int lost;
-  private int canceled;
-  private int canceledLost;
 
   private ChaosRun(Settings settings, Report report, Consumer<String> say) {
     this.settings = settings;
@@ -123,8 +122,6 @@ public final class ChaosRun {
       var verdict = current.verdict();
       verdict.violations().forEach(it -> problems.add(it.toString()));
       lost += verdict.lost();
-      canceled += verdict.canceled();
-      canceledLost += verdict.canceledLost();
       if (problems.isEmpty()) {
         problems.addAll(new Leftovers(cluster).inWholeCluster());
       }
@@ -138,8 +135,14 @@ public final class ChaosRun {
     return cause == null ? failure.toString() : "%s: %s".formatted(failure, cause);
   }
 
+  /** The command that repeats the rounds up to {@code last} on the same major version. */
+  static String replay(Settings settings, int last) {
+    var major = PostgresPrograms.usual().version().replaceFirst("[.].*", "");
+    return settings.replay(last) + " --postgresql " + major;
+  }
+
   private void explain(TestCluster cluster, AgentRoles roles) throws IOException {
-    var replay = settings.replay(rounds.isEmpty() ? next : rounds.getLast().number());
+    var replay = replay(settings, rounds.isEmpty() ? next : rounds.getLast().number());
     report.text("problems.txt", String.join(System.lineSeparator(), problems));
     report.text("replay.txt", replay);
     if (epoch.isPresent()) {
@@ -154,11 +157,7 @@ public final class ChaosRun {
   private Result finished() throws IOException {
     var lines = new ArrayList<>(rounds.stream().map(RoundReport::text).toList());
     if (problems.isEmpty()) {
-      var losses =
-          settings.mode().isSynchronous()
-              ? "%d commits succeeded after a cancel request; failovers have lost %d of them"
-                  .formatted(canceled, canceledLost)
-              : "failovers have lost %d acknowledged rows".formatted(lost);
+      var losses = "failovers have lost %d acknowledged rows".formatted(lost);
       say.accept(losses);
       lines.add(losses);
     }

@@ -70,6 +70,14 @@ public final class ClusterHealth {
         .map("%s takes connections"::formatted);
   }
 
+  /** Not part of {@link #missing}, because older releases have no commit guard. */
+  Optional<String> missingCommitGuard() {
+    return cluster.dataNodes().stream()
+        .filter(it -> !it.tryQuery("SHOW matriarch.commit_guard").equals(Optional.of("on")))
+        .findFirst()
+        .map("%s has loaded the commit guard"::formatted);
+  }
+
   private Optional<String> missingVote() {
     if (cluster.usesEtcd()) {
       return Optional.empty();

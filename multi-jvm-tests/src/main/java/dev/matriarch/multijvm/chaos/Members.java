@@ -44,6 +44,7 @@ public record Members(int all, int witnesses) {
     var settings =
         mode.in(ClusterSettings.small(Bounds.LEASE))
             .with("postgresql.parameters.max_connections", "80")
+            .with("postgresql.parameters.max_prepared_transactions", "10")
             // In the data directory: a killed server would leave its segments in /dev/shm.
             .with("postgresql.parameters.dynamic_shared_memory_type", "mmap");
     return mode.isSynchronous()

@@ -234,7 +234,7 @@ public final class RoundRun {
             Bounds.RECOVERY,
             () -> {
               restartExitedAgents();
-              return health.missing().or(replication::missing);
+              return health.missing().or(replication::missing).or(health::missingCommitGuard);
             });
     movedAside = injector.tidy();
     return took;

@@ -38,7 +38,7 @@ public final class Checks {
     violations.addAll(DurableReadCheck.of(evidence));
     violations.addAll(OldPrimaryCheck.of(evidence));
     violations.addAll(AgreementCheck.of(evidence));
-    return new Verdict(few(violations), rows.lost(), rows.canceled(), rows.canceledLost());
+    return new Verdict(few(violations), rows.lost());
   }
 
   /** Limits the violations per rule, because one bug may cause thousands. */

@@ -65,7 +65,7 @@ final class PlainReadCheck {
     return switch (operation.outcome()) {
       case Outcome.Ok(Value.Held(var held, _)) -> held == value;
       case Outcome.Ok _ -> true;
-      case Outcome.Failed _, Outcome.Unknown _, Outcome.Canceled _ -> false;
+      case Outcome.Failed _, Outcome.Unknown _ -> false;
     };
   }
 

@@ -146,7 +146,7 @@ final class RegisterCheck {
         switch (operation.outcome()) {
           case Outcome.Ok(var value) ->
               Optional.of(answered ? done(operation, value) : intendedEffect(operation));
-          case Outcome.Unknown _, Outcome.Canceled _ -> Optional.of(intendedEffect(operation));
+          case Outcome.Unknown _ -> Optional.of(intendedEffect(operation));
           case Outcome.Failed _ -> Optional.<Effect>empty();
         };
     var known = answered && operation.value().isPresent();

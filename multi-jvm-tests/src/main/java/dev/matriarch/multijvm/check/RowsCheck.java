@@ -6,6 +6,8 @@ import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.history.Outcome;
+import dev.matriarch.multijvm.history.Value;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -13,28 +15,28 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Checks that the final rows are the acknowledged ones, plus possibly some whose outcome is
  * unknown.
  */
 final class RowsCheck {
+  /** A termination is recorded before its victim is chosen and signaled. */
+  private static final long SIGNAL_NANOS = Duration.ofSeconds(1).toNanos();
+
   private final Evidence evidence;
-  private final Map<Long, Operation> attempts = new HashMap<>();
+  private final Map<Long, List<Operation>> attempts;
+  private final Map<Long, Operation> lastSuccesses = new HashMap<>();
   private final List<Violation> violations = new ArrayList<>();
   private final Set<Long> lost = new HashSet<>();
-  private final List<Operation> canceled;
-  private final Set<Long> canceledLost = new HashSet<>();
 
   private RowsCheck(Evidence evidence) {
     this.evidence = evidence;
-    for (var operation : evidence.operations()) {
-      if (operation.kind() instanceof Kind.Insert(var key)) {
-        attempts.put(key, operation);
-      }
-    }
-    canceled =
-        attempts.values().stream().filter(it -> it.outcome() instanceof Outcome.Canceled).toList();
+    var inserts = evidence.operations().stream().filter(it -> it.kind() instanceof Kind.Insert).toList();
+    attempts = inserts.stream().collect(Collectors.groupingBy(RowsCheck::key));
+    inserts.stream().filter(it -> it.value().isPresent()).forEach(it -> lastSuccesses.put(key(it), it));
   }
 
   /**
@@ -42,40 +44,35 @@ final class RowsCheck {
    *
    * @param lost the number of acknowledged rows that are missing on any node
    */
-  record Finding(List<Violation> violations, int lost, int canceled, int canceledLost) {}
+  record Finding(List<Violation> violations, int lost) {}
 
   static Finding of(Evidence evidence) {
     var check = new RowsCheck(evidence);
     evidence.ends().forEach(check::look);
     return new Finding(
-        check.violations, check.lost.size(), check.canceled.size(), check.canceledLost.size());
+        check.violations, check.lost.size());
   }
 
   private void look(FinalState end) {
     var missing =
-        attempts.entrySet().stream()
-            .filter(it -> it.getValue().isAcknowledgedWrite() && !end.keys().contains(it.getKey()))
-            .map(Map.Entry::getValue)
+        lastSuccesses.values().stream()
+            .filter(it -> !end.keys().contains(key(it)))
             .sorted(Comparator.comparingLong(Operation::completed))
             .toList();
     missing.forEach(it -> lost.add(key(it)));
     report(
         Rule.ACKNOWLEDGED_IS_KEPT,
         "acknowledged rows are missing on " + end.node(),
-        evidence.keepsAll() ? missing : unexplained(missing, end));
-    var undone = canceled.stream().filter(it -> !end.keys().contains(key(it))).toList();
-    undone.forEach(it -> canceledLost.add(key(it)));
-    report(
-        Rule.ACKNOWLEDGED_IS_KEPT,
-        "canceled commits that no failover explains are missing on " + end.node(),
-        unexplained(undone, end));
+        (evidence.keepsAll() ? missing : unexplained(missing, end))
+            .stream().filter(it -> !followsTermination(it)).toList());
     report(
         Rule.FAILED_IS_ABSENT,
         "rows that failed are on " + end.node(),
         end.keys().stream()
             .filter(attempts::containsKey)
             .map(attempts::get)
-            .filter(it -> it.outcome() instanceof Outcome.Failed)
+            .filter(all -> all.stream().allMatch(it -> it.outcome() instanceof Outcome.Failed))
+            .map(List::getLast)
             .toList());
     var invented = end.keys().stream().filter(it -> !attempts.containsKey(it)).toList();
     if (!invented.isEmpty()) {
@@ -98,7 +95,7 @@ final class RowsCheck {
    */
   private List<Operation> unexplained(List<Operation> missing, FinalState end) {
     var lastKept = new HashMap<Integer, Long>();
-    for (var attempt : attempts.values()) {
+    for (var attempt : lastSuccesses.values()) {
       if (attempt.isAcknowledgedWrite() && end.keys().contains(key(attempt))) {
         lastKept.merge(attempt.timeline(), attempt.invoked(), Math::max);
       }
@@ -111,15 +108,27 @@ final class RowsCheck {
         .toList();
   }
 
+  /**
+   * Whether a retry has found the row after a fault terminated a session. Like {@code
+   * pg_terminate_backend}, that shows a waiting commit which no standby has.
+   */
+  private boolean followsTermination(Operation success) {
+    var begun = attempts.getOrDefault(key(success), List.of(success)).getFirst().invoked();
+    return success.outcome() instanceof Outcome.Ok(Value.Found _)
+        && evidence.terminations().stream().anyMatch(it -> begun - SIGNAL_NANOS < it && it < success.completed());
+  }
+
   private static long key(Operation insert) {
     return ((Kind.Insert) insert.kind()).key();
   }
 
   private void report(Rule rule, String what, List<Operation> operations) {
     if (!operations.isEmpty()) {
+      var byClient =
+          operations.stream().collect(Collectors.groupingBy(Operation::client, TreeMap::new, Collectors.counting()));
       violations.add(
           new Violation(
-              rule, "%d %s:%s".formatted(operations.size(), what, evidence.text().of(operations))));
+              rule, "%d %s, by client %s:%s".formatted(operations.size(), what, byClient, evidence.text().of(operations))));
     }
   }
 }

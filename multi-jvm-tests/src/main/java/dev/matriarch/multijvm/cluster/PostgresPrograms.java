@@ -10,6 +10,7 @@ import java.util.List;
 
 /** The binaries of one PostgreSQL version. */
 public record PostgresPrograms(Path folder) {
+  private static final String PROPERTY = "tests.postgresql";
   private static final Path INSTALLED = Path.of("/usr/lib/postgresql");
 
   /**
@@ -17,7 +18,7 @@ public record PostgresPrograms(Path folder) {
    * installed version.
    */
   public static PostgresPrograms usual() {
-    var named = System.getProperty("tests.postgresql", "");
+    var named = System.getProperty(PROPERTY, "");
     return new PostgresPrograms(named.isEmpty() ? newest() : Path.of(named));
   }
 
@@ -45,6 +46,11 @@ public record PostgresPrograms(Path folder) {
     } catch (IOException e) {
       throw new UncheckedIOException("install PostgreSQL's server packages", e);
     }
+  }
+
+  /** Makes these the {@link #usual} binaries of this process. */
+  public void makeUsual() {
+    System.setProperty(PROPERTY, folder.toString());
   }
 
   public String path(String program) {

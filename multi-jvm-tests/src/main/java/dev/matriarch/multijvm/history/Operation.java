@@ -19,21 +19,19 @@ public record Operation(
     return outcome instanceof Outcome.Ok(var value) ? Optional.of(value) : Optional.empty();
   }
 
-  /** Only a canceled operation, or one with a {@link #value}, has one. */
+  /** Only an operation with a {@link #value} has one. */
   @Override
   public int timeline() {
-    return outcome instanceof Outcome.Canceled(var result)
-        ? result.timeline()
-        : value().orElseThrow().timeline();
+    return value().orElseThrow().timeline();
   }
 
   /** Whether the operation wrote something and its commit was acknowledged. */
   @JsonIgnore
   public boolean isAcknowledgedWrite() {
-    return outcome instanceof Outcome.Ok
+    return outcome instanceof Outcome.Ok(var value)
         && switch (kind) {
-          case Kind.Insert _,
-              Kind.Increment _,
+          case Kind.Insert _ -> value instanceof Value.Stored;
+          case Kind.Increment _,
               Kind.RegisterWrite _,
               Kind.RegisterCas _,
               Kind.Transfer _,

@@ -7,16 +7,12 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "outcome")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = Outcome.Ok.class, name = "ok"),
-  @JsonSubTypes.Type(value = Outcome.Canceled.class, name = "canceled"),
   @JsonSubTypes.Type(value = Outcome.Failed.class, name = "failed"),
   @JsonSubTypes.Type(value = Outcome.Unknown.class, name = "unknown")
 })
 public sealed interface Outcome {
   /** The operation succeeded and was acknowledged. */
   record Ok(Value value) implements Outcome {}
-
-  /** The client was told of success, after it had canceled the wait for the standbys. */
-  record Canceled(Value value) implements Outcome {}
 
   /** The operation has definitely not taken effect, and never will. */
   record Failed(String why) implements Outcome {}

@@ -9,6 +9,7 @@ import java.util.Map;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "value")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = Value.Stored.class, name = "stored"),
+  @JsonSubTypes.Type(value = Value.Found.class, name = "found"),
   @JsonSubTypes.Type(value = Value.Held.class, name = "held"),
   @JsonSubTypes.Type(value = Value.Accounts.class, name = "accounts"),
   @JsonSubTypes.Type(value = Value.Lists.class, name = "lists"),
@@ -23,6 +24,9 @@ public sealed interface Value {
    * @param lsn the end of the WAL before it, in bytes
    */
   record Stored(int timeline, long lsn) implements Value {}
+
+  /** A retry has found the row of an earlier attempt, and committed nothing. */
+  record Found(int timeline) implements Value {}
 
   /** What a register holds, or the counter. */
   record Held(long number, int timeline) implements Value {}

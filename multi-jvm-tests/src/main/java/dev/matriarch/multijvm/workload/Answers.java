@@ -1,10 +1,8 @@
 package dev.matriarch.multijvm.workload;
 
 import dev.matriarch.multijvm.history.Outcome;
-import dev.matriarch.multijvm.history.Value;
 import dev.matriarch.testkit.RowWriter;
 import java.sql.SQLException;
-import java.sql.SQLWarning;
 import java.util.Optional;
 import java.util.Set;
 import org.postgresql.util.PSQLException;
@@ -25,19 +23,6 @@ final class Answers {
   private static final String COMPLETION_UNKNOWN = "40003";
 
   private Answers() {}
-
-  /**
-   * The outcome of a statement that has committed.
-   *
-   * @param warning may say that the server has stopped waiting for its standbys. The commit is then
-   *     visible, but a failover may lose it
-   */
-  static Outcome committed(Value value, Optional<SQLWarning> warning) {
-    return warning
-        .filter(it -> describe(it).contains("wait for synchronous replication"))
-        .<Outcome>map(_ -> new Outcome.Canceled(value))
-        .orElseGet(() -> new Outcome.Ok(value));
-  }
 
   /** The outcome of an error in a COMMIT or an autocommit statement. */
   static Outcome broken(SQLException e) {

@@ -100,7 +100,7 @@ final class Client {
         answered = true;
       }
       switch (outcome) {
-        case Outcome.Ok _, Outcome.Canceled _ -> {
+        case Outcome.Ok _ -> {
           // Continue with the next request.
         }
         case Outcome.Failed _ -> {

@@ -30,9 +30,9 @@ final class ClientPlan {
   private static final Duration STAY = Duration.ofSeconds(10);
 
   /** Shorter than a partitioned primary keeps running, so that its commits are canceled. */
-  private static final Duration CANCEL = Duration.ofSeconds(2);
+  private static final Duration CANCEL = Duration.ofSeconds(1);
 
-  private static final Duration CANCELER_PAUSE = Duration.ofMillis(250);
+  private static final Duration IMPATIENT_PAUSE = Duration.ofMillis(250);
   private static final Duration WRITER_PAUSE = Duration.ofMillis(30);
   private static final Duration PROBE_PAUSE = Duration.ofMillis(50);
   private static final Duration REGISTER_PAUSE = Duration.ofMillis(60);
@@ -43,6 +43,7 @@ final class ClientPlan {
 
   private final TestCluster cluster;
   private final Tables tables;
+  private final Coordinator coordinator;
   private final Optional<String> outside;
   private final long seed;
   private final History history;
@@ -50,9 +51,10 @@ final class ClientPlan {
   private final Registers.Pool pool = new Registers.Pool();
   private final List<Client> clients = new ArrayList<>();
 
-  ClientPlan(TestCluster cluster, Tables tables, long seed, History history) {
+  ClientPlan(TestCluster cluster, Tables tables, Coordinator coordinator, long seed, History history) {
     this.cluster = cluster;
     this.tables = tables;
+    this.coordinator = coordinator;
     this.outside = Optional.of(cluster.network().clients());
     this.seed = seed;
     this.history = history;
@@ -86,13 +88,13 @@ final class ClientPlan {
         READER_PAUSE,
         new NodeReads(pool, random()));
     for (var node : cluster.dataNodes()) {
-      stay(
-          "canceler-" + node,
-          node,
-          node.place().namespace(),
-          CANCELER_PAUSE,
-          new Rows(keys, CANCEL));
+      var inside = node.place().namespace();
+      stay("canceler-" + node, node, inside, IMPATIENT_PAUSE, new Rows(keys, CANCEL));
+      stay("procedure-" + node, node, inside, IMPATIENT_PAUSE, new Calls(keys, CANCEL));
+      stay("two-phase-" + node, node, inside, IMPATIENT_PAUSE, new TwoPhases(keys, CANCEL, coordinator));
+      add("retrier-" + node, List.of(direct(node, inside, MOVE)), false, IMPATIENT_PAUSE, new Retries(keys));
     }
+    follow("retrier", IMPATIENT_PAUSE, new Retries(keys));
     var elements = new AtomicLong();
     for (var number = 1; number <= 2; number++) {
       follow("lists-" + number, LISTS_PAUSE, new Lists(elements, random()));

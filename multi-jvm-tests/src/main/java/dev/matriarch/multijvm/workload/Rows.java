@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param timeout the query timeout of the driver; zero for none
  */
 record Rows(AtomicLong keys, Duration timeout) implements Work {
-  private static final String INSERT =
+  static final String INSERT =
       "INSERT INTO chaos_rows (id) VALUES (?) RETURNING %s".formatted(Stored.COLUMNS);
 
   Rows(AtomicLong keys) {

@@ -6,7 +6,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Optional;
 
 /** The SQL of one operation. */
 interface Step {
@@ -39,9 +38,17 @@ interface Step {
           if (!rows.next()) {
             throw new SQLException("no row answers to " + sql);
           }
-          return Answers.committed(reading.of(rows), Optional.ofNullable(statement.getWarnings()));
+          return new Outcome.Ok(reading.of(rows));
         }
       }
     };
+  }
+
+  /** Executes a statement without a result, with a timeout as in {@link #canceling}. */
+  static void execute(Connection connection, Duration timeout, String sql) throws SQLException {
+    try (var statement = connection.createStatement()) {
+      statement.setQueryTimeout(Math.toIntExact(timeout.toSeconds()));
+      statement.execute(sql);
+    }
   }
 }

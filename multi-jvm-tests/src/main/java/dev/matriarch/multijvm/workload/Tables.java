@@ -84,6 +84,7 @@ record Tables(String schema) {
         CREATE TABLE chaos_counter (id integer PRIMARY KEY, count bigint NOT NULL);
         INSERT INTO chaos_counter VALUES (0, 0);
         CREATE TABLE chaos_lists (id integer PRIMARY KEY, elements bigint[] NOT NULL);
+        %6$s;
         GRANT USAGE ON SCHEMA %5$s TO chaos;
         GRANT ALL ON ALL TABLES IN SCHEMA %5$s TO chaos;
         """
@@ -92,7 +93,8 @@ record Tables(String schema) {
                 REGISTERS - 1,
                 InitialData.ACCOUNTS - 1,
                 InitialData.BALANCE,
-                tables.schema()));
+                tables.schema(),
+                Calls.PROCEDURE));
     return tables;
   }
 
@@ -105,7 +107,7 @@ record Tables(String schema) {
   Connection connect(Place place, Optional<String> namespace, Duration patience)
       throws SQLException {
     var connection =
-        place.connect(namespace, "user=chaos&ApplicationName=chaos&currentSchema=" + schema);
+        place.connect(namespace, "user=chaos&ApplicationName=chaos&cancelSignalTimeout=1&currentSchema=" + schema);
     connection.setNetworkTimeout(Runnable::run, Math.toIntExact(patience.toMillis()));
     return connection;
   }
@@ -183,11 +185,11 @@ record Tables(String schema) {
     }
   }
 
-  private interface Row {
+  interface Row {
     void take(ResultSet row) throws SQLException;
   }
 
-  private static void each(Connection connection, String question, Row row) throws SQLException {
+  static void each(Connection connection, String question, Row row) throws SQLException {
     try (var statement = connection.createStatement();
         var rows = statement.executeQuery(question)) {
       while (rows.next()) {

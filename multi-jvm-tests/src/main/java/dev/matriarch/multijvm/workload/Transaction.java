@@ -4,7 +4,6 @@ import dev.matriarch.multijvm.history.Outcome;
 import dev.matriarch.multijvm.history.Value;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Optional;
 
 /** An operation of several statements, at the isolation level serializable. */
 record Transaction(Statements statements) implements Step {
@@ -25,9 +24,8 @@ record Transaction(Statements statements) implements Step {
       return Answers.notCommitted(e);
     }
     try {
-      connection.clearWarnings();
       connection.commit();
-      return Answers.committed(result, Optional.ofNullable(connection.getWarnings()));
+      return new Outcome.Ok(result);
     } catch (SQLException e) {
       return Answers.broken(e);
     } finally {
@@ -36,7 +34,7 @@ record Transaction(Statements statements) implements Step {
   }
 
   /** Rolls back any open transaction, and returns to autocommit. */
-  private static void end(Connection connection) {
+  static void end(Connection connection) {
     try {
       if (!connection.isClosed()) {
         connection.rollback();

@@ -6,6 +6,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.os.Await;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,19 +16,21 @@ import java.util.stream.Collectors;
 /**
  * All clients of a run. Some row writers follow the primary, and each node has pinned writers and
  * readers. Other clients use registers, a counter, accounts and lists. One more writer and one more
- * reader connect through HAProxy.
+ * reader connect through HAProxy. The servers must allow prepared transactions.
  */
 public final class Workloads implements AutoCloseable {
   private final List<JvmNode> nodes;
   private final Tables tables;
+  private final Coordinator coordinator;
   private final List<Client> clients;
   private Optional<Router> router;
 
   private Workloads(TestCluster cluster, long seed, History history) {
     nodes = cluster.dataNodes();
     tables = Tables.make(cluster.leader());
+    coordinator = new Coordinator(tables);
     router = Optional.of(Router.start(cluster));
-    clients = new ClientPlan(cluster, tables, seed, history).start(router.get());
+    clients = new ClientPlan(cluster, tables, coordinator, seed, history).start(router.get());
   }
 
   /**
@@ -67,7 +70,7 @@ public final class Workloads implements AutoCloseable {
   }
 
   /**
-   * Waits for one more response to each client, stops the clients, waits until all nodes have
+   * Waits for one more response to each client, stops the clients, ends their prepared transactions, waits until all nodes have
    * replayed the leader's WAL, and reads their final states.
    *
    * @throws AssertionError if a client or a node times out
@@ -76,6 +79,7 @@ public final class Workloads implements AutoCloseable {
     awaitAnswers(clients, patience);
     close();
     Tables.awaitCalm(leader, patience);
+    resolveLeftovers(leader, patience);
     var timeline = Tables.timeline(leader);
     var end = Tables.position(leader);
     var states = new ArrayList<FinalState>();
@@ -84,5 +88,14 @@ public final class Workloads implements AutoCloseable {
       states.add(tables.read(node));
     }
     return states;
+  }
+
+  private void resolveLeftovers(JvmNode leader, Duration patience) {
+    coordinator.releaseAll();
+    try (var connection = tables.connect(leader.place(), leader.place().namespace(), patience)) {
+      coordinator.resolve(connection, Duration.ZERO);
+    } catch (SQLException e) {
+      throw new IllegalStateException("cannot end the prepared transactions on " + leader, e);
+    }
   }
 }

@@ -26,7 +26,7 @@ class ChecksTest {
             .unknown("node1", 6, 7, new Kind.Insert(4))
             .endRows("node1", 1, 1L, 2L, 4L)
             .judge(Mode.ON);
-    assertThat(verdict).isEqualTo(new Verdict(List.of(), 0, 0, 0));
+    assertThat(verdict).isEqualTo(new Verdict(List.of(), 0));
   }
 
   @Test

@@ -4,29 +4,73 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.Kind;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RowsCheckTest {
-  @Test
-  void canceledCommitsThatAFailoverLosesAreCountedSeparately() {
-    var script =
-        new Script()
-            .canceled("node1", 1, 0, 10, 1)
-            .insert("node2", 2, 20, 30, 2)
-            .canceled("node1", 1, 40, 50, 3)
-            .endRows("node2", 2, 1L, 2L);
-    assertThat(script.judge(Mode.STRICT)).isEqualTo(new Verdict(List.of(), 0, 2, 1));
+  private static Script lostAfterARetry() {
+    return new Script()
+        .unknown("node1", 5000, 7000, new Kind.Insert(1))
+        .found("node1", 1, 8000, 8001, 1)
+        .endRows("node2", 2);
   }
 
   @Test
-  void aCanceledCommitBeforeAConfirmedOneMustSurvive() {
+  void aRetryThatFindsItsRowAcknowledgesIt() {
+    assertThat(lostAfterARetry().insert("node1", 1, 0, 1, 2).judge(Mode.QUORUM).violations())
+        .singleElement()
+        .asString()
+        .contains("{client=2}", "insert row 1: already there");
+  }
+
+  @Test
+  void onlyASessionThatWasTerminatedMeanwhileExcusesTheLossOfARowThatARetryFound() {
+    assertThat(lostAfterARetry().terminating(6000).broken()).isEmpty();
+    assertThat(lostAfterARetry().terminating(1000).terminating(9000).broken())
+        .containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
+    assertThat(new Script().insert("node1", 1, 0, 9, 1).terminating(5).endRows("node2", 2).broken())
+        .containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
+  }
+
+  @Test
+  void aRetryMayFindASurvivingRowOnAReplacedPrimary() {
     var script =
         new Script()
-            .canceled("node1", 1, 0, 10, 1)
-            .insert("node1", 1, 20, 30, 2)
-            .endRows("node2", 2, 2L);
+            .unknown("node1", 0, 1, new Kind.Insert(1))
+            .insert("node2", 2, 10, 11, 2)
+            .found("node1", 1, 20, 21, 1)
+            .endRows("node2", 2, 1L, 2L);
+    assertThat(script.broken()).isEmpty();
+  }
+
+  @Test
+  void aRowMayExistIfOnlyItsRetryFailed() {
+    var script =
+        new Script()
+            .unknown("node1", 0, 1, new Kind.Insert(1))
+            .failed("node1", 2, 3, new Kind.Insert(1))
+            .endRows("node1", 1, 1L);
+    assertThat(script.broken()).isEmpty();
+  }
+
+  @Test
+  void aPreparedRowMustSurviveEvenIfItsCommitGotNoResponse() {
+    var script =
+        new Script()
+            .insert("node1", 1, 0, 1, 1)
+            .unknown("node1", 2, 3, new Kind.Insert(1))
+            .endRows("node2", 2);
     assertThat(script.broken()).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
+  }
+
+  @Test
+  void anAsynchronousFailoverMayLoseOnlyTheSecondPhase() {
+    var script =
+        new Script()
+            .insert("node1", 1, 0, 1, 1)
+            .insert("node1", 1, 2, 3, 2)
+            .insert("node1", 1, 4, 5, 1)
+            .endRows("node2", 2, 2L);
+    assertThat(script.broken(Mode.OFF)).isEmpty();
   }
 
   @Test

@@ -91,13 +91,9 @@ final class Script {
     return this;
   }
 
-  Script canceled(String node, int timeline, long from, long to, long key) {
-    return operation(
-        node,
-        from,
-        to,
-        new Kind.Insert(key),
-        new Outcome.Canceled(new Value.Stored(timeline, key)));
+  /** Adds a retry that finds its row. */
+  Script found(String node, int timeline, long from, long to, long key) {
+    return ok(node, from, to, new Kind.Insert(key), new Value.Found(timeline));
   }
 
   static List<Long> money() {

@@ -32,7 +32,7 @@ class HistoryTest {
           new Outcome.Ok(new Value.Accounts(List.of(1L, 2L), 3)),
           new Outcome.Ok(new Value.Seen(4, 1_700_000_000_000_000L, 3, true)),
           new Outcome.Ok(new Value.Lists(Map.of(1, List.of(1L, 2L)), 3)),
-          new Outcome.Canceled(new Value.Stored(3, 5)),
+          new Outcome.Ok(new Value.Found(3)),
           new Outcome.Failed("40001 \"no\"\nwhy"),
           new Outcome.Unknown("the connection broke"));
 

@@ -6,14 +6,11 @@ import dev.matriarch.multijvm.history.Outcome;
 import dev.matriarch.multijvm.history.Value;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.sql.SQLWarning;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLState;
-import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
 class AnswersTest {
@@ -57,17 +54,6 @@ class AnswersTest {
   @Test
   void withoutACommitEverythingThatGoesWrongIsAFailure() {
     assertThat(Answers.notCommitted(error("FATAL", "57P01"))).isInstanceOf(Outcome.Failed.class);
-  }
-
-  @Test
-  void onlyTheWarningOfACanceledWaitWeakensACommit() {
-    var canceled = new SQLWarning("canceling wait for synchronous replication due to user request");
-    assertThat(Answers.committed(STORED, Optional.of(canceled)))
-        .isEqualTo(new Outcome.Canceled(STORED));
-    assertThat(Answers.committed(STORED, Optional.of(new PSQLWarning(message("WARNING", "01000")))))
-        .isEqualTo(new Outcome.Ok(STORED));
-    assertThat(Answers.committed(STORED, Optional.<SQLWarning>empty()))
-        .isEqualTo(new Outcome.Ok(STORED));
   }
 
   @Test

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +32,7 @@ class WorkloadsTest {
           .with("synchronous_mode", "false")
           .with("ttl", "5")
           .with("loop_wait", "1")
+          .with("postgresql.parameters.max_prepared_transactions", "10")
           .with("postgresql.parameters.shared_buffers", "16MB");
 
   /**
@@ -48,6 +50,7 @@ class WorkloadsTest {
             .containsAll(Set.of(Kind.class.getPermittedSubclasses()))
         && done.stream().anyMatch(isRead(true))
         && done.stream().anyMatch(isRead(false))
+        && Stream.of("canceler-", "procedure-", "two-phase-", "retrier-").allMatch(it -> hasReached(operations, it + leader, leader))
         && hasReached(operations, "routed-writer", leader)
         && hasReached(operations, "routed-reader", replica);
   }
@@ -80,7 +83,7 @@ class WorkloadsTest {
       assertThat(Checks.run(history, ends, Mode.OFF)).isEmpty();
       assertThat(withoutTheLast(history, ends)).isNotEmpty();
       assertOneAtATime(history.snapshot());
-      assertThat(clients(history)).hasSize(22);
+      assertThat(clients(history)).hasSize(29);
     }
   }
 

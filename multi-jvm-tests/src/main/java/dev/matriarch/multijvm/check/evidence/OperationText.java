@@ -78,7 +78,6 @@ public record OperationText(History.Origin origin) {
     return switch (outcome) {
       case Outcome.Ok(var value) -> of(value);
       case Outcome.Failed(var why) -> "failed, " + why;
-      case Outcome.Canceled _ -> "succeeded after a cancel request";
       case Outcome.Unknown(var why) -> "unknown, " + why;
     };
   }
@@ -86,6 +85,7 @@ public record OperationText(History.Origin origin) {
   private static String of(Value value) {
     return switch (value) {
       case Value.Stored(var timeline, _) -> "stored (timeline %d)".formatted(timeline);
+      case Value.Found(var timeline) -> "already there (timeline %d)".formatted(timeline);
       case Value.Held(var number, var timeline) ->
           "it is %d (timeline %d)".formatted(number, timeline);
       case Value.Accounts(var balances, var timeline) ->

@@ -35,6 +35,7 @@ import picocli.CommandLine.Spec;
       "Does to a cluster of real agents and PostgreSQL what the world does, and checks what its"
           + " clients were told.",
       "The hosts are network namespaces at a bridge. Needs root. One line for each round.",
+      "Without --mode, the cluster is as strict as a new one is by default.",
       ""
     },
     footer = {
@@ -234,6 +235,9 @@ final class Chaos extends ClusterProgram {
       if (isGiven(option)) {
         throw wrong(option + " requires --life");
       }
+    }
+    if (!isGiven("--mode")) {
+      settings = settings.withDefaultStrictness();
     }
     var out = out();
     if (print > 0) {

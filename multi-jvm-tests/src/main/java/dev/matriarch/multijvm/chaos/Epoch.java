@@ -46,7 +46,7 @@ final class Epoch {
     var number = first;
     try (var workloads = Workloads.start(cluster, settings.seed() + first, history)) {
       while (hasNoProblem() && number <= last && System.nanoTime() < until) {
-        var run = new RoundRun(cluster, injector, health, history, settings.lease());
+        var run = new RoundRun(cluster, injector, health, history, settings);
         var report = run.run(schedule.round(number));
         rounds.add(report);
         say.accept(report.text());

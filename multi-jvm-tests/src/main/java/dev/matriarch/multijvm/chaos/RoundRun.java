@@ -42,6 +42,7 @@ public final class RoundRun {
   private final ReplicationCheck replication;
   private final History history;
   private final Duration lease;
+  private final boolean commitsAlone;
   private final List<FaultReport> injected = new ArrayList<>();
   private String lastMissing = "";
   private int movedAside;
@@ -57,13 +58,14 @@ public final class RoundRun {
       Injector injector,
       ClusterHealth health,
       History history,
-      Duration lease) {
+      Settings settings) {
     this.cluster = cluster;
     this.injector = injector;
     this.health = health;
     this.replication = new ReplicationCheck(cluster, history);
     this.history = history;
-    this.lease = lease;
+    this.lease = settings.lease();
+    this.commitsAlone = settings.commitsAlone();
   }
 
   RoundReport run(Schedule.Round round) {
@@ -123,7 +125,7 @@ public final class RoundRun {
 
   private void strike(ScheduledFault scheduled) {
     var at = System.nanoTime();
-    if (scheduled.kind() == FaultKind.BACKEND_TERMINATED) {
+    if (scheduled.kind() == FaultKind.BACKEND_TERMINATED || scheduled.kind() == FaultKind.HOST_TERMINATED) {
       history.terminating(at);
     }
     var outcome = injector.inject(scheduled);
@@ -218,12 +220,17 @@ public final class RoundRun {
               .first(it -> it.invoked() >= healed)
               .map(Operation::completed)
               .ifPresent(first::add);
-          deadHost().filter(health::dependsOn).ifPresent(_ -> first.add(healed));
+          deadHost().filter(_ -> mayHaveBeenAlone()).filter(health::dependsOn).ifPresent(_ -> first.add(healed));
           return first.isEmpty()
               ? Optional.of("a client's write is acknowledged")
               : Optional.empty();
         });
     return Duration.ofNanos(Math.max(0, first.getFirst() - healed));
+  }
+
+  /** Even a strict cluster begins without a standby after a forced failover. */
+  private boolean mayHaveBeenAlone() {
+    return commitsAlone || injected().stream().anyMatch(it -> it.scheduled().kind() == FaultKind.FAILOVER);
   }
 
   private Duration awaitWhole(long healed) {

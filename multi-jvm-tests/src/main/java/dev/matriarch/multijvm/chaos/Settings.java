@@ -34,6 +34,8 @@ public record Settings(
     int overlap,
     List<FaultKind> kinds,
     SortedMap<String, String> set) {
+  private static final String STRICT = "synchronous_mode_strict";
+
   public Settings {
     kinds = kinds.stream().distinct().sorted().toList();
     set = Collections.unmodifiableSortedMap(new TreeMap<>((Map<String, String>) set));
@@ -56,6 +58,21 @@ public record Settings(
   /** The same with only these kinds. */
   Settings only(List<FaultKind> kinds) {
     return new Settings(seed, mode, members, time, first, rounds, overlap, kinds, set);
+  }
+
+  /** The same, as strict as a new cluster is by default, unless {@link #set} says otherwise. */
+  Settings withDefaultStrictness() {
+    var changed = new TreeMap<>(set);
+    // The shipped example has three members with PostgreSQL.
+    if (members.data() >= 3) {
+      changed.putIfAbsent(STRICT, ClusterSettings.shipped(STRICT));
+    }
+    return new Settings(seed, mode, members, time, first, rounds, overlap, kinds, changed);
+  }
+
+  /** Whether a leader that loses its standbys continues without them. */
+  boolean commitsAlone() {
+    return cluster().dynamic().getOrDefault(STRICT, "false").equals("false");
   }
 
   /** The cluster's {@code ttl}. */

@@ -74,6 +74,11 @@ public record ClusterSettings(
     return settings;
   }
 
+  /** The value of a top-level key in the shipped example. */
+  public static String shipped(String key) {
+    return Example.before(Example.after("\n" + Example.dcs(), "\n" + key + ": "), "\n");
+  }
+
   /** Why {@link #with(Map)} cannot apply these changes. Agents would only warn of such a key. */
   public static Optional<String> problem(Map<String, String> changes) {
     return changes.keySet().stream()

@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.os.Choice;
@@ -51,6 +52,23 @@ class SettingsTest {
         .containsEntry("synchronous_mode", "quorum")
         .containsEntry("synchronous_mode_strict", "true")
         .containsEntry("synchronous_node_count", "2");
+  }
+
+  @Test
+  void threeDatabaseMembersTakeTheirDefaultStrictnessFromTheShippedExample() {
+    var key = "synchronous_mode_strict";
+    var three = Settings.of(1, Mode.QUORUM, new Members(3, 0), Duration.ofMinutes(1));
+    var two = Settings.of(1, Mode.QUORUM, new Members(3, 1), Duration.ofMinutes(1));
+    assertThat(three.withDefaultStrictness().replay(1))
+        .endsWith("--set %s=%s".formatted(key, ClusterSettings.shipped(key)));
+    assertThat(two.withDefaultStrictness()).isEqualTo(two);
+  }
+
+  @Test
+  void onlyAClusterThatIsNotStrictMayCommitAlone() {
+    var members = new Members(3, 0);
+    assertThat(Settings.of(1, Mode.QUORUM, members, Duration.ZERO).commitsAlone()).isTrue();
+    assertThat(Settings.of(1, Mode.STRICT, members, Duration.ZERO).commitsAlone()).isFalse();
   }
 
   @Test

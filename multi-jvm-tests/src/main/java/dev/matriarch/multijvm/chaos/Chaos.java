@@ -126,7 +126,9 @@ final class Chaos extends ClusterProgram {
   @Option(
       names = "--postgresql",
       paramLabel = "N",
-      description = "the major version, 13 to 19, which is downloaded if necessary (default: the newest installed)")
+      description =
+          "the major version, 13 to 19, which is downloaded if necessary (default: the newest"
+              + " installed)")
   private int postgresql;
 
   @Option(

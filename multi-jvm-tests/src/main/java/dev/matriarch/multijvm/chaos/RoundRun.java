@@ -125,7 +125,8 @@ public final class RoundRun {
 
   private void strike(ScheduledFault scheduled) {
     var at = System.nanoTime();
-    if (scheduled.kind() == FaultKind.BACKEND_TERMINATED || scheduled.kind() == FaultKind.HOST_TERMINATED) {
+    if (scheduled.kind() == FaultKind.BACKEND_TERMINATED
+        || scheduled.kind() == FaultKind.HOST_TERMINATED) {
       history.terminating(at);
     }
     var outcome = injector.inject(scheduled);
@@ -220,7 +221,10 @@ public final class RoundRun {
               .first(it -> it.invoked() >= healed)
               .map(Operation::completed)
               .ifPresent(first::add);
-          deadHost().filter(_ -> mayHaveBeenAlone()).filter(health::dependsOn).ifPresent(_ -> first.add(healed));
+          deadHost()
+              .filter(_ -> mayHaveBeenAlone())
+              .filter(health::dependsOn)
+              .ifPresent(_ -> first.add(healed));
           return first.isEmpty()
               ? Optional.of("a client's write is acknowledged")
               : Optional.empty();
@@ -230,7 +234,8 @@ public final class RoundRun {
 
   /** Even a strict cluster begins without a standby after a forced failover. */
   private boolean mayHaveBeenAlone() {
-    return commitsAlone || injected().stream().anyMatch(it -> it.scheduled().kind() == FaultKind.FAILOVER);
+    return commitsAlone
+        || injected().stream().anyMatch(it -> it.scheduled().kind() == FaultKind.FAILOVER);
   }
 
   private Duration awaitWhole(long healed) {

@@ -34,9 +34,12 @@ final class RowsCheck {
 
   private RowsCheck(Evidence evidence) {
     this.evidence = evidence;
-    var inserts = evidence.operations().stream().filter(it -> it.kind() instanceof Kind.Insert).toList();
+    var inserts =
+        evidence.operations().stream().filter(it -> it.kind() instanceof Kind.Insert).toList();
     attempts = inserts.stream().collect(Collectors.groupingBy(RowsCheck::key));
-    inserts.stream().filter(it -> it.value().isPresent()).forEach(it -> lastSuccesses.put(key(it), it));
+    inserts.stream()
+        .filter(it -> it.value().isPresent())
+        .forEach(it -> lastSuccesses.put(key(it), it));
   }
 
   /**
@@ -49,8 +52,7 @@ final class RowsCheck {
   static Finding of(Evidence evidence) {
     var check = new RowsCheck(evidence);
     evidence.ends().forEach(check::look);
-    return new Finding(
-        check.violations, check.lost.size());
+    return new Finding(check.violations, check.lost.size());
   }
 
   private void look(FinalState end) {
@@ -115,7 +117,8 @@ final class RowsCheck {
   private boolean followsTermination(Operation success) {
     var begun = attempts.getOrDefault(key(success), List.of(success)).getFirst().invoked();
     return success.outcome() instanceof Outcome.Ok(Value.Found _)
-        && evidence.terminations().stream().anyMatch(it -> begun - SIGNAL_NANOS < it && it < success.completed());
+        && evidence.terminations().stream()
+            .anyMatch(it -> begun - SIGNAL_NANOS < it && it < success.completed());
   }
 
   private static long key(Operation insert) {
@@ -125,10 +128,14 @@ final class RowsCheck {
   private void report(Rule rule, String what, List<Operation> operations) {
     if (!operations.isEmpty()) {
       var byClient =
-          operations.stream().collect(Collectors.groupingBy(Operation::client, TreeMap::new, Collectors.counting()));
+          operations.stream()
+              .collect(
+                  Collectors.groupingBy(Operation::client, TreeMap::new, Collectors.counting()));
       violations.add(
           new Violation(
-              rule, "%d %s, by client %s:%s".formatted(operations.size(), what, byClient, evidence.text().of(operations))));
+              rule,
+              "%d %s, by client %s:%s"
+                  .formatted(operations.size(), what, byClient, evidence.text().of(operations))));
     }
   }
 }

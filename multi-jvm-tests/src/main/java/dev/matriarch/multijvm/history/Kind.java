@@ -18,7 +18,10 @@ import java.util.List;
   @JsonSubTypes.Type(value = Kind.ReplicaRead.class, name = "look")
 })
 public sealed interface Kind {
-  /** A row: {@link Value.Stored} or {@link Value.Found}. Only retries and the two phases of a commit share a key. */
+  /**
+   * A row: {@link Value.Stored} or {@link Value.Found}. Only retries and the two phases of a commit
+   * share a key.
+   */
   record Insert(long key) implements Kind {}
 
   /** Adds one to the counter: {@link Value.Held}, the count after it. */

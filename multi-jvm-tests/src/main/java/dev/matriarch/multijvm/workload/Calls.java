@@ -22,9 +22,11 @@ record Calls(AtomicLong keys, Duration timeout) implements Work {
   @Override
   public Request next() {
     var key = keys.incrementAndGet();
-    return new Request(new Kind.Insert(key), connection -> {
-      Step.execute(connection, Duration.ZERO, "SET statement_timeout = " + timeout.toMillis());
-      return Step.of("CALL chaos_insert(?, NULL, NULL)", Stored::of, key).take(connection);
-    });
+    return new Request(
+        new Kind.Insert(key),
+        connection -> {
+          Step.execute(connection, Duration.ZERO, "SET statement_timeout = " + timeout.toMillis());
+          return Step.of("CALL chaos_insert(?, NULL, NULL)", Stored::of, key).take(connection);
+        });
   }
 }

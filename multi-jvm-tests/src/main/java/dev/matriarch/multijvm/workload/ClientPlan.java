@@ -51,7 +51,8 @@ final class ClientPlan {
   private final Registers.Pool pool = new Registers.Pool();
   private final List<Client> clients = new ArrayList<>();
 
-  ClientPlan(TestCluster cluster, Tables tables, Coordinator coordinator, long seed, History history) {
+  ClientPlan(
+      TestCluster cluster, Tables tables, Coordinator coordinator, long seed, History history) {
     this.cluster = cluster;
     this.tables = tables;
     this.coordinator = coordinator;
@@ -91,8 +92,18 @@ final class ClientPlan {
       var inside = node.place().namespace();
       stay("canceler-" + node, node, inside, IMPATIENT_PAUSE, new Rows(keys, CANCEL));
       stay("procedure-" + node, node, inside, IMPATIENT_PAUSE, new Calls(keys, CANCEL));
-      stay("two-phase-" + node, node, inside, IMPATIENT_PAUSE, new TwoPhases(keys, CANCEL, coordinator));
-      add("retrier-" + node, List.of(direct(node, inside, MOVE)), false, IMPATIENT_PAUSE, new Retries(keys));
+      stay(
+          "two-phase-" + node,
+          node,
+          inside,
+          IMPATIENT_PAUSE,
+          new TwoPhases(keys, CANCEL, coordinator));
+      add(
+          "retrier-" + node,
+          List.of(direct(node, inside, MOVE)),
+          false,
+          IMPATIENT_PAUSE,
+          new Retries(keys));
     }
     follow("retrier", IMPATIENT_PAUSE, new Retries(keys));
     var elements = new AtomicLong();

@@ -107,7 +107,9 @@ record Tables(String schema) {
   Connection connect(Place place, Optional<String> namespace, Duration patience)
       throws SQLException {
     var connection =
-        place.connect(namespace, "user=chaos&ApplicationName=chaos&cancelSignalTimeout=1&currentSchema=" + schema);
+        place.connect(
+            namespace,
+            "user=chaos&ApplicationName=chaos&cancelSignalTimeout=1&currentSchema=" + schema);
     connection.setNetworkTimeout(Runnable::run, Math.toIntExact(patience.toMillis()));
     return connection;
   }

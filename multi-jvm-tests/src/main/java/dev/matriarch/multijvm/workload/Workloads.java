@@ -70,8 +70,9 @@ public final class Workloads implements AutoCloseable {
   }
 
   /**
-   * Waits for one more response to each client, stops the clients, ends their prepared transactions, waits until all nodes have
-   * replayed the leader's WAL, and reads their final states.
+   * Waits for one more response to each client, stops the clients, ends their prepared
+   * transactions, waits until all nodes have replayed the leader's WAL, and reads their final
+   * states.
    *
    * @throws AssertionError if a client or a node times out
    */

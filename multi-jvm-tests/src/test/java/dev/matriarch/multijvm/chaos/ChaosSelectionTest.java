@@ -39,7 +39,8 @@ class ChaosSelectionTest {
         Settings.of(Long.getLong("chaos.seed", SEED), mode, new Members(3, witnesses), time)
             .only(Stream.of(FaultKind.values()).filter(it -> !it.isShort()).toList())
             .withRounds(first, seconds == null ? ROUNDS : Integer.MAX_VALUE);
-    assertThat(roundsWithoutProblem(settings.withDefaultStrictness())).isGreaterThanOrEqualTo(seconds == null ? ROUNDS : 1);
+    assertThat(roundsWithoutProblem(settings.withDefaultStrictness()))
+        .isGreaterThanOrEqualTo(seconds == null ? ROUNDS : 1);
   }
 
   @Test

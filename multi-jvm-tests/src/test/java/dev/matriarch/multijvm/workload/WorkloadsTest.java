@@ -50,7 +50,8 @@ class WorkloadsTest {
             .containsAll(Set.of(Kind.class.getPermittedSubclasses()))
         && done.stream().anyMatch(isRead(true))
         && done.stream().anyMatch(isRead(false))
-        && Stream.of("canceler-", "procedure-", "two-phase-", "retrier-").allMatch(it -> hasReached(operations, it + leader, leader))
+        && Stream.of("canceler-", "procedure-", "two-phase-", "retrier-")
+            .allMatch(it -> hasReached(operations, it + leader, leader))
         && hasReached(operations, "routed-writer", leader)
         && hasReached(operations, "routed-reader", replica);
   }

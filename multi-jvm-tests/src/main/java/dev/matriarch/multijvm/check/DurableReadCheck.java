@@ -4,7 +4,6 @@ import dev.matriarch.multijvm.check.evidence.Evidence;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.history.Value;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -16,14 +15,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Checks that what a client has read on a synchronous primary survives a failover. PostgreSQL hides
- * a commit until the standbys have confirmed it, unless the waiting session ends. So reads are
- * exempt only between a restart, a promotion or a terminated session and the next acknowledged
- * write, and while the server shuts down.
+ * Checks that what a client has read on a synchronous primary survives a failover. Reads are exempt
+ * only between a promotion or a terminated session and the next acknowledged write.
  */
 final class DurableReadCheck {
-  private static final long SHUTDOWN_NANOS = Duration.ofSeconds(1).toNanos();
-
   /** One run of a server as a primary. */
   private record Run(String node, int timeline, long life) {}
 
@@ -89,25 +84,29 @@ final class DurableReadCheck {
         it ->
             it.node().equals(run.node())
                 && it.timeline() == run.timeline()
-                && it.invoked() > times.getMin()
-                && it.completed() < times.getMax();
+                && it.invoked() >= times.getMin()
+                && it.invoked() <= times.getMax();
     var confirmed =
         evidence.operations().stream()
             .filter(Operation::isAcknowledgedWrite)
             .filter(inRun)
             .mapToLong(Operation::invoked)
             .max();
-    if (confirmed.isEmpty()) {
+    if (confirmed.isEmpty() && !isRestart(run, times)) {
       return List.of();
     }
     var until =
-        evidence.terminations().stream()
-            .filter(it -> it > confirmed.getAsLong() - SHUTDOWN_NANOS)
-            .reduce(times.getMax() - SHUTDOWN_NANOS, Math::min);
+        evidence.terminationsSince(confirmed.orElse(times.getMin())).min().orElse(Long.MAX_VALUE);
     return sightings.stream()
         .filter(it -> inRun.test(it.operation()) && it.operation().completed() < until)
         .collect(Collectors.toMap(Sighting::item, it -> it, (_, later) -> later))
         .values();
+  }
+
+  private boolean isRestart(Run run, LongSummaryStatistics times) {
+    return runs.entrySet().stream()
+        .anyMatch(it ->
+            it.getKey().timeline() == run.timeline() && it.getValue().getMin() < times.getMin());
   }
 
   private Optional<Violation> undoing(Sighting read) {

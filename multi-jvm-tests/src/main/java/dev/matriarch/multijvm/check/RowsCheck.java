@@ -7,7 +7,6 @@ import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.history.Outcome;
 import dev.matriarch.multijvm.history.Value;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,9 +22,6 @@ import java.util.stream.Collectors;
  * unknown.
  */
 final class RowsCheck {
-  /** A termination is recorded before its victim is chosen and signaled. */
-  private static final long SIGNAL_NANOS = Duration.ofSeconds(1).toNanos();
-
   private final Evidence evidence;
   private final Map<Long, List<Operation>> attempts;
   private final Map<Long, Operation> lastSuccesses = new HashMap<>();
@@ -117,8 +113,7 @@ final class RowsCheck {
   private boolean followsTermination(Operation success) {
     var begun = attempts.getOrDefault(key(success), List.of(success)).getFirst().invoked();
     return success.outcome() instanceof Outcome.Ok(Value.Found _)
-        && evidence.terminations().stream()
-            .anyMatch(it -> begun - SIGNAL_NANOS < it && it < success.completed());
+        && evidence.terminationsSince(begun).anyMatch(it -> it < success.completed());
   }
 
   private static long key(Operation insert) {

@@ -126,10 +126,17 @@ class ReadChecksTest {
   }
 
   @Test
-  void aCommitWhoseSessionHasEndedMayBeReadAndLost() {
-    assertThat(undone(200, 2000).broken()).as("restart").isEmpty();
-    assertThat(undone(100, 200).broken()).as("shutdown").isEmpty();
+  void aCountThatWasReadAfterARestartOrDuringAShutdownMustSurvive() {
+    assertThat(undone(200, 2000).broken()).as("restart").containsExactly(Rule.READ_IS_KEPT);
+    assertThat(undone(100, 200).broken()).as("shutdown").containsExactly(Rule.READ_IS_KEPT);
+  }
+
+  @Test
+  void aCountThatWasReadAfterATerminationOrAPromotionMayBeLost() {
     assertThat(undone(100, 2000).terminating(50).broken()).isEmpty();
+    var promoted =
+        new Script().look("node2", 100, 2, false, 0, 1, 6).look("node3", 200, 3, false, 50, 51, 5);
+    assertThat(promoted.broken()).isEmpty();
   }
 
   @Test

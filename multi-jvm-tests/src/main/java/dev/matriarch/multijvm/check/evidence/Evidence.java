@@ -5,11 +5,13 @@ import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.testkit.Acknowledgements;
 import dev.matriarch.testkit.WritePeriod;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 
 /**
  * The input of the checks.
@@ -28,6 +30,9 @@ public record Evidence(
     SortedSet<Integer> timelines,
     Guarantees promises,
     OperationText text) {
+  /** A termination is recorded before its victim is chosen and signaled. */
+  private static final long SIGNAL_NANOS = Duration.ofSeconds(1).toNanos();
+
   public static Evidence of(History history, List<FinalState> ends, Guarantees guarantees) {
     var operations = history.snapshot();
     var timelines = new TreeSet<Integer>();
@@ -60,6 +65,11 @@ public record Evidence(
     return copied.stream()
         .filter(it -> it.timeline() == acknowledged.timeline())
         .anyMatch(it -> acknowledged.completed() < it.moment());
+  }
+
+  /** The terminations that may have struck after a moment. */
+  public LongStream terminationsSince(long moment) {
+    return terminations.stream().mapToLong(it -> it).filter(it -> it > moment - SIGNAL_NANOS);
   }
 
   /** The reference final state: that of a node on the newest timeline. */

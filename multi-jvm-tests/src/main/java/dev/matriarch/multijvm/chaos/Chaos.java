@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.life.LifeRun;
 import dev.matriarch.multijvm.life.LifeStep;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Spec;
       "Does to a cluster of real agents and PostgreSQL what the world does, and checks what its"
           + " clients were told.",
       "The hosts are network namespaces at a bridge. Needs root. One line for each round.",
+      "Without --mode, the cluster is as strict as a new one is by default.",
       ""
     },
     footer = {
@@ -120,6 +122,14 @@ final class Chaos extends ClusterProgram {
       description =
           "a key of the dynamic configuration, or postgresql.parameters.NAME; may be repeated")
   private Map<String, String> set = new LinkedHashMap<>();
+
+  @Option(
+      names = "--postgresql",
+      paramLabel = "N",
+      description =
+          "the major version, 13 to 19, which is downloaded if necessary (default: the newest"
+              + " installed)")
+  private int postgresql;
 
   @Option(
       names = "--print",
@@ -228,12 +238,19 @@ final class Chaos extends ClusterProgram {
         throw wrong(option + " requires --life");
       }
     }
+    if (!isGiven("--mode")) {
+      settings = settings.withDefaultStrictness();
+    }
     var out = out();
     if (print > 0) {
       out.println(settings.drawn(print));
       return 0;
     }
-    say(settings.replay(settings.first() - 1 + Math.min(rounds, 9999)));
+    if (isGiven("--postgresql")) {
+      require("--postgresql", postgresql, 13, 19);
+      PostgresPrograms.of(postgresql).makeUsual();
+    }
+    say(ChaosRun.replay(settings, settings.first() - 1 + Math.min(rounds, 9999)));
     var result =
         ChaosRun.run(
             settings, Path.of(System.getProperty("basedir", ""), "target/chaos"), this::sayNow);

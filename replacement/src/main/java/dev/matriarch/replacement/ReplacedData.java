@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.replacement.ReplacedData");
+      LoggerFactory.getLogger(ReplacedData.class);
 
   /** A test of one directory. */
   public interface Choice {

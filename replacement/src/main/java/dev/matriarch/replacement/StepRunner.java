@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StepRunner<S extends Steps<S, W>, W, T> {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.replacement.StepRunner");
+      LoggerFactory.getLogger(StepRunner.class);
   private static final Duration POLL_EVERY = Duration.ofMillis(20);
 
   /** A limited wait lasts this much longer than {@code ttl}. */

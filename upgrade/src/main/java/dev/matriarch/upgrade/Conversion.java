@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Conversion {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.upgrade.Conversion");
+      LoggerFactory.getLogger(Conversion.class);
 
   /** A standby that needs longer for a step is cloned instead. */
   static final Duration STANDBY_TIMEOUT = Duration.ofSeconds(30);

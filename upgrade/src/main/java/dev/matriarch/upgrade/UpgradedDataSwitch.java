@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class UpgradedDataSwitch {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.upgrade.UpgradedDataSwitch");
+      LoggerFactory.getLogger(UpgradedDataSwitch.class);
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
   private static final String CONTROL = "global/pg_control";
 

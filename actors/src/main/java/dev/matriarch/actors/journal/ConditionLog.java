@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConditionLog {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.condition.ConditionLog");
+      LoggerFactory.getLogger(ConditionLog.class);
 
   /** A switchover or restart takes less, and so does the gap between two failing attempts. */
   private static final Duration SETTLED_AFTER = Duration.ofSeconds(5);

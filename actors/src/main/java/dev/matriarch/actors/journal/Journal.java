@@ -28,7 +28,7 @@ import org.slf4j.event.Level;
  * repeats the same steps: they are logged once, and then the reason why it has no winner.
  */
 public final class Journal {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.actors.Supervisor");
+  private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
 
   /** A normal failover in synchronous mode has finished by then. */
   private static final Duration BEFORE_FIRST = Duration.ofSeconds(2);

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ArchiveWaitWatch {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.operation.RestoreWatch");
+      LoggerFactory.getLogger(ArchiveWaitWatch.class);
   private static final Duration LOOK_EVERY = Duration.ofMillis(25);
 
   /** The leader has the WAL that the standby needs, as a rule. */

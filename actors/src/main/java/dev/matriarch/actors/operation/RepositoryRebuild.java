@@ -41,9 +41,8 @@ import org.slf4j.LoggerFactory;
 
 /** Tries a {@link RepositoryRestore} before a clone, where {@link CloneRules} allow that. */
 final class RepositoryRebuild {
-  // The name that earlier releases have logged under.
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.operation.InPlaceRebuild");
+      LoggerFactory.getLogger(RepositoryRebuild.class);
 
   private final Rebuild rebuild;
   private final PostgresHost host;

@@ -66,9 +66,8 @@ sealed interface RestoreDestination {
 
   /** A delta restore: the member's data is overwritten, and its configuration is kept. */
   record Existing(PostgresHost host) implements RestoreDestination {
-    // The name that earlier releases have logged under.
     private static final Logger LOG =
-        LoggerFactory.getLogger("dev.matriarch.actors.operation.DeltaRestore");
+        LoggerFactory.getLogger(RestoreDestination.class);
 
     @Override
     public ReplicaDirectories plan(Stanza.Backup backup, long walBytes) throws IOException {

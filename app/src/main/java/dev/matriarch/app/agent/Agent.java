@@ -60,7 +60,7 @@ import org.slf4j.LoggerFactory;
  * shutdown.
  */
 public final class Agent {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.Agent");
+  private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
   private static final String SYSTEM = "matriarch";
 
   /**

@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
 
 /** {@code POST /doctor}: the agent checks its host, as its own user and from its own network. */
 final class AgentDoctor {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.AgentDoctor");
+  private static final Logger LOG = LoggerFactory.getLogger(AgentDoctor.class);
 
   /** Also covers reading the configuration. */
   private static final Duration LIMIT = TimedChecks.LIMIT.plusSeconds(10);

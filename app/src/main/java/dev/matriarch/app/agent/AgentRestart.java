@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * successor resumes it, so a client that goes away leaves no pause behind.
  */
 final class AgentRestart {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.AgentRestart");
+  private static final Logger LOG = LoggerFactory.getLogger(AgentRestart.class);
 
   /**
    * The expected restart time. Twice the validation time is added, to allow for the host's load.

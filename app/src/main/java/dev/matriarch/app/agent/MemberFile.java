@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * those that need no restart. They are replaced atomically.
  */
 final class MemberFile implements Supplier<AgentSettings> {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.MemberFile");
+  private static final Logger LOG = LoggerFactory.getLogger(MemberFile.class);
 
   private final ConfigurationSource source;
   private final Latest<InForce> inForce;

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public record MemberMarker(Path file, AgentSettings settings) {
   private static final String PREFIX = "member-";
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.MemberMarker");
+  private static final Logger LOG = LoggerFactory.getLogger(MemberMarker.class);
 
   /**
    * In the service's state directory; empty if there is none, or if it is the agent's directory.

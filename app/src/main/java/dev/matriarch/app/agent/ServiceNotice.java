@@ -30,7 +30,7 @@ final class ServiceNotice {
     return "RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1000;
   }
 
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.ServiceNotice");
+  private static final Logger LOG = LoggerFactory.getLogger(ServiceNotice.class);
   private static final String NOTIFY_SOCKET = System.getProperty("matriarch.notify", "");
   private static final short AF_UNIX = 1;
   private static final int SOCK_DGRAM = 2;

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  * request to stop PostgreSQL.
  */
 final class Signals {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.app.Signals");
+  private static final Logger LOG = LoggerFactory.getLogger(Signals.class);
 
   private Signals() {}
 

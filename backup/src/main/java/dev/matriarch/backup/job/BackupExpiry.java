@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 record BackupExpiry(PgBackRest pgBackRest, int repository) {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.backup.BackupJob");
+      LoggerFactory.getLogger(BackupExpiry.class);
   private static final int UNLIMITED = 9_999_999;
   private static final Pattern REMOVED = Pattern.compile("(?<=remove expired backup )\\S+");
 

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class DropSearch {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.restore.DropSearch");
+      LoggerFactory.getLogger(DropSearch.class);
   private static final int PART_SEGMENTS = 16;
 
   /** How many earlier segments are read for names, which the WAL has once for each checkpoint. */

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /** One dump, on a thread of its own. However it ends, it deletes its copy. */
 final class DumpJob {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.actors.restore.DumpJob");
+  private static final Logger LOG = LoggerFactory.getLogger(DumpJob.class);
 
   private final Supplier<NodeView> views;
   private final StepFile<DumpState> file;

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /** Answers the steps of {@code matriarch restore --dump} on this member, one dump at a time. */
 public final class Dumps {
-  private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.actors.restore.Dumps");
+  private static final Logger LOG = LoggerFactory.getLogger(Dumps.class);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   private final PostgresHost host;

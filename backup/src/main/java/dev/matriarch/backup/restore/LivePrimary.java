@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 record LivePrimary(ConnectionUri uri, Optional<LiveCatalog> catalog, Optional<String> warning) {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.restore.LivePrimary");
+      LoggerFactory.getLogger(LivePrimary.class);
 
   /** Tries the login that the load command will use. Blocks. */
   static LivePrimary find(PostgresHost host, NodeView view, String database) {

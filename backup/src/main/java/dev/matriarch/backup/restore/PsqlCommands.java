@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /** The shell commands with which root opens the first few databases of a restored copy. */
 final class PsqlCommands {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.restore.PsqlCommands");
+      LoggerFactory.getLogger(PsqlCommands.class);
 
   private static final String USERS_DATABASES =
       """

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RestoreTests {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.restore.RestoreTests");
+      LoggerFactory.getLogger(RestoreTests.class);
   private static final Duration RETRY_AFTER = Duration.ofMinutes(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 

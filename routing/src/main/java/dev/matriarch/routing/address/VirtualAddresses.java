@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class VirtualAddresses implements AutoCloseable {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.address.VirtualAddresses");
+      LoggerFactory.getLogger(VirtualAddresses.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Duration GONE_POLL = Duration.ofMillis(2);
 

@@ -35,7 +35,7 @@ public record AuthQuery(String text) {
           + " $1 AND rolcanlogin";
 
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.pgbouncer.AuthQuery");
+      LoggerFactory.getLogger(AuthQuery.class);
 
   /** Identifies the query that 0.4.0 installed, also if the operator has added conditions. */
   private static final String NULL_IF_EXPIRED = "pg_catalog.now() THEN NULL ELSE rolpassword END";

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 record ClientEvictions(Console console, PendingUndo undo) {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.pgbouncer.Evictions");
+      LoggerFactory.getLogger(ClientEvictions.class);
 
   private static final String LOGIN_TIMEOUT = "client_login_timeout";
 

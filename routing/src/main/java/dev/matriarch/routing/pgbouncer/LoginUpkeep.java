@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LoginUpkeep {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.pgbouncer.LoginUpkeep");
+      LoggerFactory.getLogger(LoginUpkeep.class);
   private static final String SUBJECT = "pgbouncer logins";
 
   /** What the files depend on besides the member's own settings. */

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RefusedLookups {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.actors.pgbouncer.RefusedLookups");
+      LoggerFactory.getLogger(RefusedLookups.class);
 
   /** No such database, closed, connection limit, not admitted, no CONNECT privilege. */
   private static final String REFUSALS = "3D000|55000|53300|28000|42501";

@@ -84,7 +84,7 @@ public final class Logging {
       Optional.ofNullable(OWN_LEVELS.remove(logger))
           .ifPresent(it -> logger.setLevel(it.orElse(null)));
     }
-    MovedLoggers.resolve(settings.loggers())
+    settings.loggers()
         .forEach((name, level) -> {
           var logger = context.getLogger(name);
           OWN_LEVELS.put(logger, Optional.ofNullable(logger.getLevel()));

@@ -160,21 +160,6 @@ final class LoggingTest {
     assertThat(context.getLogger("org.apache.pekko").isInfoEnabled()).isFalse();
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "actors.postgres, actors.server.Probe, actors.Node",
-    "deploy.Agent, app.Agent, app.Launcher",
-    "deploy, app.tls.AgentTls, actors.Node",
-    "actors, postgres.PostgresHost, app.Agent",
-    "actors.postgres.data, postgres.data.Rewind, postgres.PostgresHost"
-  })
-  void aReleasedLoggerNameAppliesToTheMovedClasses(String released, String moved, String other) {
-    levels("INFO", Map.of("dev.matriarch." + released, "DEBUG"));
-
-    assertThat(context.getLogger("dev.matriarch." + moved).isDebugEnabled()).isTrue();
-    assertThat(context.getLogger("dev.matriarch." + other).isDebugEnabled()).isFalse();
-  }
-
   private void levels(String level, Map<String, String> loggers) {
     var settings = new LogSettings(level, false, Optional.empty(), 4, LARGE, loggers);
     Logging.setLevels(settings, context);

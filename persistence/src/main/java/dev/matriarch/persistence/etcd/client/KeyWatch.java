@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class KeyWatch implements AutoCloseable {
   private static final Logger LOG =
-      LoggerFactory.getLogger("dev.matriarch.persistence.etcd.client.Watch");
+      LoggerFactory.getLogger(KeyWatch.class);
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 

@@ -30,7 +30,6 @@ run_package_suite() {
   case $1 in
     deb) deploy/package-check 12 "$old"/*.deb "$new"/*.deb ;;
     production) deploy/package-check --production 12 "$old"/*.deb ;;
-    hardening) deploy/package-check --hardening 12 "$new"/*.deb ;;
     adoption) deploy/package-check --adoption 12 "$old"/*.deb ;;
     lifetime) deploy/package-check --lifetime 13 "$old"/*.deb ;;
     busy) deploy/package-check --busy 12 "$old"/*.deb ;;

@@ -6,7 +6,6 @@ import dev.matriarch.protocol.certificate.CertificateLedger;
 import dev.matriarch.protocol.certificate.HeldCertificate;
 import dev.matriarch.protocol.certificate.Revocation;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
@@ -27,9 +26,6 @@ public final class CertificateExchange {
    * rotation after a failover sends each message only once.
    */
   private static final Duration REPEAT_EVERY = Duration.ofMinutes(2);
-
-  /** An earlier agent would log each message as unknown. */
-  private static final int SINCE_CONFIG_VERSION = 2;
 
   /** The messages of this actor. */
   public sealed interface Command {}
@@ -112,8 +108,7 @@ public final class CertificateExchange {
 
   private void offer(MemberStatus member, CertificateStore.Report own) {
     var wanted = new Confirmed(member.transport(), store.get(), own.inUse());
-    if (member.ability().flatMap(Ability::configVersion).orElse(0) >= SINCE_CONFIG_VERSION
-        && !wanted.equals(confirmed.get(member.node()))) {
+    if (member.runsMatriarch() && !wanted.equals(confirmed.get(member.node()))) {
       peers
           .of(member.node())
           .ifPresent(to -> {

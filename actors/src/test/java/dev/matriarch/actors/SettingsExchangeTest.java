@@ -17,7 +17,6 @@ import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.explain.Members;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
-import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.ServerProfile;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -102,22 +101,13 @@ class SettingsExchangeTest {
   private Optional<NodeView> view(TestHost host) {
     var members = new TreeMap<NodeId, MemberStatus>();
     for (var node : List.of(Members.A, Members.B, Members.C)) {
-      var version = node.equals(Members.C) ? 2 : DynamicSettings.VERSION;
-      var ability =
-          new Ability(
-              Set.of(),
-              Optional.empty(),
-              true,
-              Optional.empty(),
-              Optional.empty(),
-              Optional.empty(),
-              Optional.of(version));
+      var ability = Optional.of(Ability.FREE).filter(_ -> !node.equals(Members.C));
       members.put(
           node,
           new StatusBuilder(node)
               .running(PgRole.REPLICA, 1)
               .postgres(Optional.of(host.endpoint()))
-              .ability(Optional.of(ability))
+              .ability(ability)
               .build());
     }
     var base = Members.healthy().view();
@@ -182,7 +172,7 @@ class SettingsExchangeTest {
   }
 
   @Test
-  void aPauseIsNotTriedAndNeitherAnOlderNorALostMemberIsAwaited() {
+  void aPauseIsNotTriedAndNeitherPatroniNorALostMemberIsAwaited() {
     var asked = new ArrayList<NodeId>();
     var trial =
         new ClusterTrial(

@@ -13,7 +13,6 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -89,13 +88,9 @@ public final class Matriarch implements Callable<Integer> {
   private static List<Class<?>> needed(List<String> words) {
     var named =
         Commands.all().stream()
-            .filter(it -> isNamed(it.getAnnotation(Command.class), words))
+            .filter(it -> words.contains(it.getAnnotation(Command.class).name()))
             .toList();
     return named.isEmpty() || words.contains("help") ? Commands.all() : named;
-  }
-
-  private static boolean isNamed(Command command, List<String> words) {
-    return words.contains(command.name()) || Stream.of(command.aliases()).anyMatch(words::contains);
   }
 
   private static void explain(Exception failure, PrintWriter err) {

@@ -16,7 +16,6 @@ import dev.matriarch.http.status.EventLogJson;
 import dev.matriarch.http.status.StatusApi;
 import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
-import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.net.URI;
@@ -45,9 +44,6 @@ final class GuardedApi {
 
   /** Limits the request bodies that are read at once, because the agent's heap is small. */
   private static final int BODIES_MAX = 32;
-
-  /** The {@link DynamicSettings#VERSION} from which agents hide secrets, and put them back. */
-  private static final int HIDES_SECRETS = 2;
 
   private final ClassicActorSystemProvider system;
   private final AgentAccess sources;
@@ -140,7 +136,7 @@ final class GuardedApi {
                       CompletableFuture.completedFuture(
                           it.isLogin() ? whole : withoutSecrets(call.port(), whole))));
     }
-    var shown = isConfig && hasOlderAgent() ? whole : withoutSecrets(call.port(), whole);
+    var shown = withoutSecrets(call.port(), whole);
     if (shown.equals(whole) || !call.hasCredentials()) {
       return CompletableFuture.completedFuture(shown);
     }
@@ -149,13 +145,6 @@ final class GuardedApi {
           it.refusal().ifPresent(call.entry(it, "the hidden values", "")::log);
           return it.isLogin() ? whole : shown;
         });
-  }
-
-  /** Such an agent publishes the secrets anyway, and would store the placeholder in their place. */
-  private boolean hasOlderAgent() {
-    return members()
-        .flatMap(it -> it.ability().flatMap(Ability::configVersion).stream())
-        .anyMatch(it -> it < HIDES_SECRETS);
   }
 
   private static Answer withoutSecrets(RestPort port, Answer answer) {

@@ -25,8 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /** Carries out the steps of {@code matriarch accept-data} on this member, one at a time. */
 public final class DataAcceptance {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(DataAcceptance.class);
+  private static final Logger LOG = LoggerFactory.getLogger(DataAcceptance.class);
 
   /** Absent on a witness. */
   private final Optional<PostgresHost> host;

@@ -59,11 +59,10 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
             it ->
                 facts.put(
                     it,
-                    parse(
+                    JSON.readValue(
                         links.call(
-                            it,
-                            new PeerCall.Status(Optional.of(true), Optional.empty()),
-                            TIMEOUT))))) {
+                            it, new PeerCall.Status(Optional.of(true), Optional.empty()), TIMEOUT),
+                        MemberFacts.class)))) {
       StepFailure.ifAny(
           calls.failures().entrySet().stream()
               .filter(it -> links.cluster().view().statusIfReachable(it.getKey()).isPresent())
@@ -76,13 +75,6 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
     }
   }
 
-  /** An earlier agent answers with the name of its step. */
-  private static MemberFacts parse(String answer) throws IOException {
-    return answer.startsWith("{")
-        ? JSON.readValue(answer, MemberFacts.class)
-        : new MemberFacts(Optional.empty(), Optional.empty());
-  }
-
   /** The members whose table files may not fit the control file of this one, with the reasons. */
   public static SortedMap<NodeId, String> unlinkable(PostgresHost host, UpgradeLinks links)
       throws IOException {
@@ -91,11 +83,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
     ofOthers(links)
         .forEach((member, facts) -> {
           if (facts.hasChecksums().isEmpty()) {
-            reasons.put(
-                member,
-                facts.site().isPresent()
-                    ? "it has no readable control file. See `matriarch list`."
-                    : "its agent does not report data_checksums. Upgrade the agent.");
+            reasons.put(member, "it has no readable control file. See `matriarch list`.");
           } else if (!facts.hasChecksums().equals(own)) {
             reasons.put(member, OTHER_CHECKSUMS);
           }

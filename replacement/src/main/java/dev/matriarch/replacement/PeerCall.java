@@ -23,7 +23,7 @@ public sealed interface PeerCall {
   /**
    * Answered with the name of the member's step, or with no text.
    *
-   * @param wantsFacts answered with {@link MemberFacts} instead, except by an earlier agent
+   * @param wantsFacts answered with {@link MemberFacts} instead
    * @param readsTables the call fails unless the member can read its tables
    */
   record Status(Optional<Boolean> wantsFacts, Optional<Boolean> readsTables) implements PeerCall {

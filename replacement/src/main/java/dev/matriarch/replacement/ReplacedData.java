@@ -21,8 +21,7 @@ import org.slf4j.LoggerFactory;
  * @param isReplaced chooses among the directories that were moved aside
  */
 public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(ReplacedData.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ReplacedData.class);
 
   /** A test of one directory. */
   public interface Choice {

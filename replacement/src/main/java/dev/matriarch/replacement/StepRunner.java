@@ -25,8 +25,7 @@ import org.slf4j.LoggerFactory;
  * @param <T> the stored part of the steps
  */
 public final class StepRunner<S extends Steps<S, W>, W, T> {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(StepRunner.class);
+  private static final Logger LOG = LoggerFactory.getLogger(StepRunner.class);
   private static final Duration POLL_EVERY = Duration.ofMillis(20);
 
   /** A limited wait lasts this much longer than {@code ttl}. */

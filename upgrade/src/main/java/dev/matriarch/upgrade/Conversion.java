@@ -28,8 +28,7 @@ import org.slf4j.LoggerFactory;
  * The leader's work from the confirmation until the converted data is on all holders. It blocks.
  */
 final class Conversion {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(Conversion.class);
+  private static final Logger LOG = LoggerFactory.getLogger(Conversion.class);
 
   /** A standby that needs longer for a step is cloned instead. */
   static final Duration STANDBY_TIMEOUT = Duration.ofSeconds(30);

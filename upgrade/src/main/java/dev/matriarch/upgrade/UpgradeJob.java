@@ -26,8 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /** Does the work of {@link UpgradeSteps}, on the runner's thread. */
 final class UpgradeJob implements StepRunner.Job<UpgradeSteps, UpgradeWork, UpgradeState> {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(UpgradeJob.class);
+  private static final Logger LOG = LoggerFactory.getLogger(UpgradeJob.class);
   private static final Duration POLL_EVERY = Duration.ofMillis(20);
   private static final Duration ASK_EVERY = Duration.ofMillis(250);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);

@@ -28,8 +28,7 @@ import org.slf4j.LoggerFactory;
  * This member's converted data, from the moment it is complete until it is adopted or discarded.
  */
 public final class UpgradedDataSwitch {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(UpgradedDataSwitch.class);
+  private static final Logger LOG = LoggerFactory.getLogger(UpgradedDataSwitch.class);
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
   private static final String CONTROL = "global/pg_control";
 

@@ -40,8 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /** Answers the steps of {@code matriarch upgrade}, and the calls of the leader that runs one. */
 public final class Upgrades {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(Upgrades.class);
+  private static final Logger LOG = LoggerFactory.getLogger(Upgrades.class);
   private static final String ABORTED = "an operator has aborted it";
 
   private final PostgresHost host;

@@ -21,8 +21,7 @@ import org.slf4j.LoggerFactory;
  * Remembers since when each condition holds, and logs its beginning and its end. For one thread.
  */
 public final class ConditionLog {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(ConditionLog.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ConditionLog.class);
 
   /** A switchover or restart takes less, and so does the gap between two failing attempts. */
   private static final Duration SETTLED_AFTER = Duration.ofSeconds(5);

@@ -22,8 +22,7 @@ import org.slf4j.LoggerFactory;
  * times in a row.
  */
 final class ArchiveWaitWatch {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(ArchiveWaitWatch.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ArchiveWaitWatch.class);
   private static final Duration LOOK_EVERY = Duration.ofMillis(25);
 
   /** The leader has the WAL that the standby needs, as a rule. */

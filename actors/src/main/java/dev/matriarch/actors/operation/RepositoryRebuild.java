@@ -41,8 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tries a {@link RepositoryRestore} before a clone, where {@link CloneRules} allow that. */
 final class RepositoryRebuild {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(RepositoryRebuild.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RepositoryRebuild.class);
 
   private final Rebuild rebuild;
   private final PostgresHost host;

@@ -66,8 +66,7 @@ sealed interface RestoreDestination {
 
   /** A delta restore: the member's data is overwritten, and its configuration is kept. */
   record Existing(PostgresHost host) implements RestoreDestination {
-    private static final Logger LOG =
-        LoggerFactory.getLogger(RestoreDestination.class);
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreDestination.class);
 
     @Override
     public ReplicaDirectories plan(Stanza.Backup backup, long walBytes) throws IOException {

@@ -4,7 +4,6 @@ import dev.matriarch.config.dynamic.MemberReview;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
@@ -29,7 +28,6 @@ import org.slf4j.LoggerFactory;
 public record ClusterTrial(
     Optional<PostgresHost> host, Supplier<Optional<NodeView>> view, Others others) {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterTrial.class);
-  private static final int SINCE_CONFIG_VERSION = 3;
 
   /** Shorter than the wait of an agent that has forwarded the request. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -42,8 +40,7 @@ public record ClusterTrial(
   }
 
   static boolean takesPart(MemberStatus member) {
-    return member.postgres().isPresent()
-        && member.ability().flatMap(Ability::configVersion).orElse(0) >= SINCE_CONFIG_VERSION;
+    return member.postgres().isPresent() && member.runsMatriarch();
   }
 
   /**

@@ -20,7 +20,6 @@ import picocli.CommandLine.Mixin;
 /** {@code leave-etcd}: switches a running cluster from etcd to the built-in election. */
 @Command(
     name = "leave-etcd",
-    aliases = "leave-store",
     description = {
       "Switch the cluster from etcd to the built-in leader election.",
       "PostgreSQL keeps running. The cluster stays on etcd unless the members elect the current"

@@ -43,7 +43,7 @@ public final class RemoveClusterCommand extends ClusterCommand {
     var settings = AgentFile.settingsIn(TargetCluster.agentFile(connection, spec));
     if (!scope.equals(settings.scope())) {
       throw new CliFailure(
-          "the configuration is for cluster %s, not %s. To remove a member, use `matriarch remove`."
+          "the configuration is for cluster %s, not %s. To remove a member, use `matriarch member remove`."
               .formatted(settings.scope(), scope));
     }
     if (isAnyAgentRunning()) {

@@ -9,11 +9,9 @@ import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.Consent;
 import dev.matriarch.protocol.operator.AgentRolloutRules;
 import dev.matriarch.protocol.response.AgentReport;
-import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,7 +36,7 @@ public final class RestartAgentCommand extends ChangeCommand {
     try (var agents = agents()) {
       var cluster = agents.cluster();
       var chosen = ChosenMembers.agents(cluster, names.get(), ChosenMembers.Role.ANY);
-      requireSupport(agents, cluster, chosen);
+
       consent.requireFor("restart the agents of", chosen, out());
       for (var step = 0; step < chosen.size(); step++) {
         try {
@@ -54,28 +52,6 @@ public final class RestartAgentCommand extends ChangeCommand {
       }
     }
     return 0;
-  }
-
-  /**
-   * Rejects older agents: they cannot restart themselves, and do not wait for a leader whose agent
-   * restarts.
-   */
-  private static void requireSupport(
-      AgentClient agents, ClusterReport cluster, List<Member> chosen) {
-    var othersMustWait = !cluster.pause() && chosen.stream().anyMatch(Member::leads);
-    var old =
-        cluster.members().stream()
-            .filter(it -> chosen.contains(it) || (othersMustWait && !it.isUnreachable()))
-            .filter(it -> status(agents, it).agentStartTime().isEmpty())
-            .toList();
-    if (!old.isEmpty()) {
-      throw new CliFailure(
-          """
-          the agents of these members are too old for restart-agent: %s. No agent was restarted.
-          Restart each of them once as described in operation/upgrades.md in the manual.\
-          """
-              .formatted(ChosenMembers.names(old)));
-    }
   }
 
   private static AgentReport status(AgentClient agents, Member member) {

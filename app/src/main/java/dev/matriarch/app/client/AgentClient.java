@@ -94,14 +94,13 @@ public final class AgentClient implements AutoCloseable {
       this(status, text, Optional.empty());
     }
 
-    /** As from an older agent. */
+    /** As from Patroni, or from an agent of the previous release. */
     public boolean isUnknownRequest() {
       return status == 404 || status == 405 || status == 501;
     }
 
     public boolean isRefusedWith(RefusalCode refusal) {
-      var known = code.isPresent() ? RefusalCode.named(code.get()) : RefusalCode.ofOlderAgent(text);
-      return status >= 400 && known.equals(Optional.of(refusal));
+      return status >= 400 && code.equals(Optional.of(refusal.text()));
     }
 
     /** Reads the body, and fails the command if it has another form. */

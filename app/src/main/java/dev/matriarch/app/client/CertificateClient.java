@@ -38,11 +38,6 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
     return agents.post(leader(), PATH, LIST).status() != 404;
   }
 
-  /** False if the leader has an older version. */
-  public boolean isSupported() {
-    return agents.post(leader(), PATH, LIST).status() != 501;
-  }
-
   public CertificatesResponse list() {
     return send(leader(), LIST);
   }
@@ -166,7 +161,7 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
             .toList();
     if (!silent.isEmpty()) {
       throw new CliFailure(
-          "the change was made, but is not confirmed by %s. Upgrade older agents, and run `matriarch doctor`."
+          "the change was made, but is not confirmed by %s. Run `matriarch doctor`."
               .formatted(String.join(", ", silent)));
     }
     out.println(done);
@@ -200,9 +195,7 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
             throw new CliFailure(
                 "the agent rejected the login. Run the command as root on a member, or specify an"
                     + " operator's configuration with -c.");
-        case 501 ->
-            throw new CliFailure(
-                "an agent runs an older version of Matriarch. Upgrade all agents first.");
+
         default -> throw new CliFailure(reply.text());
       };
     } catch (JsonProcessingException _) {

@@ -102,12 +102,6 @@ public final class SimulateCommand implements Callable<Integer> {
           "Simulate clusters that keep the leader lease in etcd. These have their own rules.")
   private boolean withEtcd;
 
-  /** The name of {@code --etcd} up to version 0.4.0. */
-  @Option(names = "--store", hidden = true)
-  void setStore(boolean isSet) {
-    withEtcd |= isSet;
-  }
-
   @Option(names = "--list-rules", description = "List the rules that --without can disable.")
   private boolean listRules;
 

@@ -11,7 +11,6 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -28,10 +27,7 @@ public final class ConditionLines {
 
   /** Empty in a healthy cluster. */
   public static List<String> of(ClusterReport cluster, Dialect dialect) {
-    if (cluster.conditions().isEmpty()) {
-      return cluster.members().stream().flatMap(ConditionLines::ofOlderAgent).toList();
-    }
-    return cluster.conditions().orElseThrow().stream()
+    return cluster.conditions().orElse(List.of()).stream()
         .filter(it -> !dialect.isPatroni() || isForScripts(it))
         .flatMap(ConditionLines::lines)
         .toList();
@@ -54,12 +50,5 @@ public final class ConditionLines {
     return Stream.concat(
         Stream.of(first),
         condition.advice().map(it -> "   Hint: " + PlainText.compact(it)).stream());
-  }
-
-  private static Stream<String> ofOlderAgent(ClusterReport.Member member) {
-    return Stream.concat(
-            Stream.of(member.trouble(), member.rehearsalFailure()).flatMap(Optional::stream),
-            member.problems().stream())
-        .map(it -> " %s: %s".formatted(member.name(), PlainText.compact(it)));
   }
 }

@@ -42,7 +42,7 @@ class CommandHelpTest {
     assertThat(Invoked.run("--help").out())
         .containsSubsequence(
             "Monitor:", "  doctor ", "Maintain:", "  switchover ", "Options:", "--url")
-        .doesNotContain("  remove ", "leave-store", "demo-check");
+        .doesNotContain("  remove ", "demo-check");
   }
 
   @Test
@@ -57,6 +57,5 @@ class CommandHelpTest {
   @Test
   void unlistedSpellingsKeepWorking() {
     assertThat(Invoked.run("remove", "--help").out()).contains("Revoke a member's vote");
-    assertThat(Invoked.run("leave-store", "--help").out()).contains("matriarch leave-etcd");
   }
 }

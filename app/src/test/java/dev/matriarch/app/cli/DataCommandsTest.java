@@ -18,7 +18,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the commands for the cluster's data request, and what they print for scripts. */
 final class DataCommandsTest {
@@ -57,7 +56,7 @@ final class DataCommandsTest {
     "restore --to latest --replace-data, y, true",
     "restore main --to latest --replace-data --force, y, false",
     "restore --replace-data, y, true",
-    "restore --confirm --force, n, true",
+    "restore --replace-data --force, n, true",
     "restore --force, y, false",
     "restore --to latest --force, y, false"
   })
@@ -180,17 +179,6 @@ final class DataCommandsTest {
     }
   }
 
-  @Test
-  void anOldAgentIsNotAskedToRestoreInPlaceOfADump() throws IOException {
-    try (var agent = agent(Map.of("/restore", "{}", "/dump", "501 unknown"))) {
-      var invoked = run(agent, "restore --to latest --dump --database app --force");
-      assertThat(invoked.err()).contains("db1: the agent is too old").doesNotContain("deprecated");
-      assertThat(agent.posted())
-          .filteredOn(it -> it.startsWith("/restore"))
-          .containsExactly("/restore {\"step\":\"archive\"}");
-    }
-  }
-
   @ParameterizedTest
   @CsvSource({"true, db2", "false, db1"})
   void aDumpGoesToTheLeaderOnlyIfNoStandbyHasRoom(boolean hasRoom, String member)
@@ -224,10 +212,9 @@ final class DataCommandsTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"412 [try_again] not yet", "412 not yet. Try again when it is."})
-  void aBackupWaitsOutATemporaryRefusal(String refusal) throws IOException {
-    try (var agent = agent(Map.of("/backup", refusal))) {
+  @Test
+  void aBackupWaitsOutATemporaryRefusal() throws IOException {
+    try (var agent = agent(Map.of("/backup", "412 [try_again] not yet"))) {
       agent.after("/backup", Map.of("/backup", "202 {\"member\": \"db1\", \"id\": 7}"));
       assertThat(run(agent, "backup").out()).startsWith("  not yet\n").contains("Success");
     }

@@ -189,12 +189,11 @@ final class OutputTest {
         .matches("\\d{4}-\\d{2}-\\d{2} \\d{2}:\\d{2}:\\d{2}");
   }
 
-  @ParameterizedTest
-  @CsvSource({"leave-etcd", "leave-store"})
-  void leavingEtcdWorksUnderBothNames(String name) throws IOException {
+  @Test
+  void leavingEtcdRequiresALeader() throws IOException {
     var cluster = "{\"members\": [], \"scope\": \"main\"}";
     try (var leaderless = RecordedAgent.start(Map.of("/cluster", cluster))) {
-      var invoked = Invoked.run(name, "--force", "--url", leaderless.url());
+      var invoked = Invoked.run("leave-etcd", "--force", "--url", leaderless.url());
 
       assertThat(invoked.status()).isEqualTo(1);
       assertThat(invoked.err()).isEqualToIgnoringNewLines("Error: the cluster has no leader");

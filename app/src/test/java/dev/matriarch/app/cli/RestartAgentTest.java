@@ -43,18 +43,6 @@ class RestartAgentTest {
   }
 
   @Test
-  void nothingIsRestartedIfAnAgentIsTooOld() throws IOException {
-    answers.put("/patroni", "{\"state\": \"running\"}");
-    try (var agent = RecordedAgent.start(answers)) {
-      var result = restart(agent);
-
-      assertThat(result.status()).isEqualTo(1);
-      assertThat(result.err()).contains("too old for restart-agent: db1, db2");
-      assertThat(agent.posted()).isEmpty();
-    }
-  }
-
-  @Test
   void aRefusalIsShownAndTheRemainingAgentsAreLeftAlone() throws IOException {
     answers.put("/restart-agent", "412 --validate-config failed");
     try (var agent = RecordedAgent.start(answers)) {

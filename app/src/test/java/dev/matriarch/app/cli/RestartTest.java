@@ -154,7 +154,8 @@ final class RestartTest {
 
   @Test
   void aMemberThatTheConditionsExcludeIsPassedOver() throws IOException {
-    try (var agent = agent(Map.of("/restart", "503 conditions are not met: why"))) {
+    try (var agent =
+        agent(Map.of("/restart", "503 [conditions_not_met] conditions are not met: why"))) {
       var invoked = run(agent, "restart", "--force", "db2", "db3");
 
       assertThat(invoked.status()).isEqualTo(1);
@@ -403,7 +404,10 @@ final class RestartTest {
 
   @Test
   void patronictlOffersToCancelARunningCopy() throws IOException {
-    try (var agent = agent(Map.of("/reinitialize", "503 creating replica already in progress"))) {
+    try (var agent =
+        agent(
+            Map.of(
+                "/reinitialize", "503 [clone_in_progress] creating replica already in progress"))) {
       type("y\ny\n");
       assertThat(patronictl(agent, "reinit main db2").out()).contains("Do you want to cancel it");
       assertThat(agent.posted()).hasSize(2).last().asString().contains("force");

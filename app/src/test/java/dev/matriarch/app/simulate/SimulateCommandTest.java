@@ -70,7 +70,7 @@ final class SimulateCommandTest {
   void aTimedSearchEndsWithTheCommandThatReplaysTheFailure() {
     var ran =
         withSteppingClock(
-            "--minutes", "60", "--seed", "20", "--store", "--without", "bootstrap-position");
+            "--minutes", "60", "--seed", "20", "--etcd", "--without", "bootstrap-position");
 
     assertThat(ran.out())
         .containsPattern("to replay it: matriarch simulate --etcd --seed \\d+ --trace")

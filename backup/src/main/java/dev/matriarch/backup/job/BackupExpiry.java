@@ -18,8 +18,7 @@ import org.slf4j.LoggerFactory;
  * @param repository its number, as in {@code --repo}
  */
 record BackupExpiry(PgBackRest pgBackRest, int repository) {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(BackupExpiry.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BackupExpiry.class);
   private static final int UNLIMITED = 9_999_999;
   private static final Pattern REMOVED = Pattern.compile("(?<=remove expired backup )\\S+");
 

@@ -28,8 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /** One backup, on a thread of its own. It succeeds if it becomes the last good backup. */
 final class BackupJob {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(BackupJob.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BackupJob.class);
 
   private final long id = System.currentTimeMillis();
   private final BackupRequest request;

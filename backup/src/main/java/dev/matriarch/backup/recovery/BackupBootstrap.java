@@ -38,8 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /** Creates the data of a new cluster from a repository, to which it writes nothing. It blocks. */
 public record BackupBootstrap(PostgresHost host, BootstrapMethod.FromBackup source) {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(BackupBootstrap.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BackupBootstrap.class);
 
   private static final Duration LOG_EVERY = Duration.ofSeconds(30);
 

@@ -37,8 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 public record PgBackRest(
     Optional<PostgresHost> member, String stanza, Map<String, String> overrides) {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(PgBackRest.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PgBackRest.class);
 
   /** A large or distant repository may take any time, as long as pgBackRest is not blocked. */
   static final Duration IDLE_TIMEOUT = Duration.ofMinutes(3);

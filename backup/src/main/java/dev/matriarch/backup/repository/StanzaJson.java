@@ -20,8 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /** Reads the output of {@code pgbackrest info --output=json} for one stanza. */
 final class StanzaJson {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(StanzaJson.class);
+  private static final Logger LOG = LoggerFactory.getLogger(StanzaJson.class);
   private static final Pattern ERROR_TYPE = Pattern.compile("\\[(\\w+Error)]");
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern SEGMENT = Pattern.compile("[0-7][0-9A-F]{23}");

@@ -28,8 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /** Lists the backups, and the times that {@link RestorePlanner} can reach from them. */
 public record BackupListing(PostgresHost host, NodeView view) {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(BackupListing.class);
+  private static final Logger LOG = LoggerFactory.getLogger(BackupListing.class);
 
   /** How many segments are fetched in search of the last commit. */
   private static final int SEARCHED_MAX = 8;

@@ -31,8 +31,7 @@ import org.slf4j.LoggerFactory;
  * command shows the newest drops first, and the agent keeps no state.
  */
 public final class DropSearch {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(DropSearch.class);
+  private static final Logger LOG = LoggerFactory.getLogger(DropSearch.class);
   private static final int PART_SEGMENTS = 16;
 
   /** How many earlier segments are read for names, which the WAL has once for each checkpoint. */

@@ -26,8 +26,7 @@ import org.slf4j.LoggerFactory;
  * @param warning says what the operator must do first
  */
 record LivePrimary(ConnectionUri uri, Optional<LiveCatalog> catalog, Optional<String> warning) {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(LivePrimary.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LivePrimary.class);
 
   /** Tries the login that the load command will use. Blocks. */
   static LivePrimary find(PostgresHost host, NodeView view, String database) {

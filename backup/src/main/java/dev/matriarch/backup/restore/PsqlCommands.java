@@ -14,8 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /** The shell commands with which root opens the first few databases of a restored copy. */
 final class PsqlCommands {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(PsqlCommands.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PsqlCommands.class);
 
   private static final String USERS_DATABASES =
       """

@@ -35,8 +35,7 @@ import org.slf4j.LoggerFactory;
  * test. Used only by the operator actor; one thread at a time does the work on files.
  */
 public final class RestoreTests {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(RestoreTests.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RestoreTests.class);
   private static final Duration RETRY_AFTER = Duration.ofMinutes(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 

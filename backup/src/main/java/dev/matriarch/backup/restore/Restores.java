@@ -36,8 +36,7 @@ import org.slf4j.LoggerFactory;
 
 /** Answers the steps of {@code matriarch restore} on this member, which has one restore at most. */
 public final class Restores {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(Restores.class);
+  private static final Logger LOG = LoggerFactory.getLogger(Restores.class);
 
   private final PostgresHost host;
   private final OwnAgent cluster;

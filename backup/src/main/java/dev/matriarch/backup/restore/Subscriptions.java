@@ -12,8 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /** A restore sets a subscriber's data back, but not its slot on the publisher. */
 final class Subscriptions {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(Subscriptions.class);
+  private static final Logger LOG = LoggerFactory.getLogger(Subscriptions.class);
 
   private Subscriptions() {}
 

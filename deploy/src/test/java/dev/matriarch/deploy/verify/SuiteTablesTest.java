@@ -30,7 +30,6 @@ class SuiteTablesTest {
                 "platforms",
                 "deb",
                 "production",
-                "hardening",
                 "adoption",
                 "lifetime",
                 "container",

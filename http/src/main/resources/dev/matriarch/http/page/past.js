@@ -18,9 +18,6 @@ const PHASES = {
   attached: ['first replica', 'until the first replica was streaming'],
 };
 
-/** An agent of an earlier version sends only the stored cause. */
-const cause = (failover) => failover.cause_text ?? failover.cause;
-
 function bar(phases) {
   return el('div', { class: 'phases', 'aria-hidden': 'true' },
     phases.map(([name, took]) => el('span', { class: name, grow: Math.max(took, 1) })));
@@ -43,7 +40,7 @@ function one(it, isNewest) {
     el('p', {},
       it.kind in KINDS && `${KINDS[it.kind_text ?? it.kind]} · `,
       took !== undefined && el('strong', {}, `took ${milliseconds(took)}`),
-      took !== undefined && ' · ', cause(it)),
+      took !== undefined && ' · ', it.cause_text),
     phases.length > 0 && bar(phases),
     phases.length > 0 && (isNewest
       ? legend(phases)
@@ -65,5 +62,5 @@ export function recent(picture) {
     return undefined;
   }
   const after = last.until_writable_ms === undefined ? '' : ` in ${milliseconds(last.until_writable_ms)}`;
-  return `Last change of leader: at ${time(last.at)}, ${last.to} took over from ${last.from}${after}: ${cause(last)}.`;
+  return `Last change of leader: at ${time(last.at)}, ${last.to} took over from ${last.from}${after}: ${last.cause_text}.`;
 }

@@ -1,7 +1,6 @@
 package dev.matriarch.multijvm.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.cluster.Distribution;
@@ -14,6 +13,7 @@ import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -27,33 +27,12 @@ class MixedVersionsTest {
   private static final int DIRECT = 5000;
   private static final int POOLED = 5002;
 
-  @Test
-  void theCommandsThatNeedAllAgentsAreRefused() throws IOException {
-    var program = OlderProceduresTest.older();
-    try (var cluster =
-        TestCluster.initialized("mixed-versions", Network.Family.IPV4, "--no-secure")) {
-      cluster.startAll();
-      var current = cluster.awaitHealthy();
-      var older = cluster.others(current).getFirst();
-      older.stop(TestCluster.TIMEOUT);
-      older.setProgram(program);
-      older.start();
-      cluster.awaitHealthy();
-      cluster.awaitQuorum(current, 2);
-      requireRefusals(cluster, current);
-
-      current.operate("switchover", "--candidate", older.name(), "--force");
-      assertThat(cluster.awaitHealthy()).isEqualTo(older);
-      requireRefusals(cluster, current);
-    }
-  }
-
   /**
    * The production guide of 0.6.0 set up PgBouncer for all databases, and recommended port 5002.
    */
   @Test
   void aPooledClusterKeepsBothRoutesThroughARollingUpgrade() throws IOException, SQLException {
-    var program = OlderProceduresTest.released("0.6.0");
+    var program = released();
     try (var cluster = TestCluster.asShipped("both-routes", Network.Family.IPV4)) {
       cluster.nodes().forEach(it -> it.setProgram(program));
       Initialized.setUp(cluster, "--secure", "--pgbouncer");
@@ -97,7 +76,7 @@ class MixedVersionsTest {
 
   @Test
   void anUpgradedStandbyKeepsAnUnlistedSlotOfAnOlderLeader() throws IOException {
-    var program = OlderProceduresTest.released("0.6.0");
+    var program = released();
     try (var cluster =
         TestCluster.inQuorumMode("older-slot", 3, "postgresql.parameters.wal_level", "logical")) {
       cluster.nodes().forEach(it -> it.setProgram(program));
@@ -133,6 +112,13 @@ class MixedVersionsTest {
     }
   }
 
+  private static Path released() throws IOException {
+    var module = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
+    return new OlderBuild(
+            module.resolve(".."), module.resolve("target/upgrade"), System.out::println)
+        .program("0.6.0");
+  }
+
   private static String printedHaproxy(TestCluster cluster, JvmNode node) {
     var notes = cluster.logs().resolve("print-config.log");
     return node.terminal("print-config", "haproxy").asService().errorsTo(notes).require();
@@ -160,19 +146,5 @@ class MixedVersionsTest {
     try (var statement = session.createStatement()) {
       statement.execute("INSERT INTO notes VALUES ('kept')");
     }
-  }
-
-  private static void requireRefusals(TestCluster cluster, JvmNode node) {
-    var password = node.operate("password", "show", "superuser");
-    for (var command :
-        List.of(
-            node.terminal("member", "add", "10.77.0.4", "--dir=" + Initialized.directory(cluster)),
-            node.terminal("password", "rotate", "all", "--force"),
-            node.terminal("edit-config", "--force", "-s", "virtual_ip=10.77.0.150"))) {
-      assertThatThrownBy(command::require).hasMessageContaining("Upgrade all agents first");
-    }
-    assertThat(node.operate("password", "show", "superuser")).isEqualTo(password);
-    assertThat(node.operate("show-config")).doesNotContain("virtual_ip");
-    assertThat(node.operate("list")).doesNotContain("node4");
   }
 }

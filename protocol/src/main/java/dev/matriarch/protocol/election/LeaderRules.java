@@ -3,7 +3,6 @@ package dev.matriarch.protocol.election;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
-import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
@@ -142,12 +141,7 @@ final class LeaderRules {
     }
     var voter = new Voter(granted.from(), granted.store());
     AddressLeaseRules.onGranted(turn, leading, granted, voter);
-    var answered =
-        countReply(
-            turn,
-            granted.patient() ? leading : withFastHeartbeat(turn, leading),
-            granted.number(),
-            voter);
+    var answered = countReply(turn, leading, granted.number(), voter);
     // The voters have been treating this leader as silent. Renew at once, before they time out.
     var regainedQuorum = hasLostQuorum(leading) && !hasLostQuorum(answered);
     turn.role = regainedQuorum ? sendHeartbeat(turn, answered) : answered;
@@ -157,21 +151,6 @@ final class LeaderRules {
           .ifPresent(it -> turn.send(granted.from(), new ElectionMessage.Accept(it)));
     }
     ProposalRules.maybeAddVoter(turn, voter, granted.number());
-  }
-
-  /** An agent of release 0.2.0 gets heartbeats as often as it expects them. */
-  private static ElectionRole.Leading withFastHeartbeat(
-      Transition turn, ElectionRole.Leading leading) {
-    var due = turn.now.plus(ElectionTiming.FAST.heartbeat());
-    return new ElectionRole.Leading(
-        leading.chosen(),
-        leading.lease(),
-        leading.heartbeats(),
-        leading.nextNumber(),
-        due.compareTo(leading.nextHeartbeatAt()) < 0 ? due : leading.nextHeartbeatAt(),
-        leading.unanswered(),
-        leading.proposal(),
-        leading.queue());
   }
 
   private static ElectionRole.Leading countReply(

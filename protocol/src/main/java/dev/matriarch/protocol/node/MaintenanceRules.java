@@ -21,7 +21,6 @@ import java.util.stream.Collectors;
  * Manual changes are left alone, even a promotion.
  */
 public final class MaintenanceRules {
-  private static final String VERSION_IGNORING_PAUSE = "0.1.";
 
   private MaintenanceRules() {}
 
@@ -108,11 +107,8 @@ public final class MaintenanceRules {
     if (record.isEmpty() || orders.guardFor().isPresent()) {
       return false;
     }
-    var keepers =
-        heard.stream()
-            .filter(it -> !it.version().startsWith(VERSION_IGNORING_PAUSE))
-            .map(MemberStatus::node)
-            .collect(Collectors.toSet());
+    var keepers = heard.stream().map(MemberStatus::node).collect(Collectors.toSet());
+
     keepers.add(self);
     return record.get().usesEtcd()
         || deadline instanceof GuardianDeadline.Open

@@ -18,12 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Whether a member's data may replace the cluster's. Problems are sentences for the operator. */
 public final class AcceptDataPolicy {
-  private static final Pattern IGNORES_GENERATIONS = Pattern.compile("0\\.[12]\\..*");
 
   private AcceptDataPolicy() {}
 
@@ -75,10 +73,9 @@ public final class AcceptDataPolicy {
       problems.add("a majority of the members is unreachable. Start their agents.");
     }
     for (var member : view.allMembers()) {
-      view.statusIfReachable(member)
-          .map(AcceptDataPolicy::ofReachable)
-          .orElseGet(() -> ofUnreachable(member, record, ignoresUnreachable))
-          .forEach(problems::add);
+      if (!reachable.contains(member)) {
+        problems.addAll(ofUnreachable(member, record, ignoresUnreachable));
+      }
     }
     return problems;
   }
@@ -151,14 +148,6 @@ public final class AcceptDataPolicy {
     return List.copyOf(problems);
   }
 
-  private static List<String> ofReachable(MemberStatus member) {
-    return IGNORES_GENERATIONS.matcher(member.version()).matches()
-        ? List.of(
-            "the agent of %s has version %s, which would keep using the old data. Upgrade it first."
-                .formatted(member.node(), member.version()))
-        : List.of();
-  }
-
   private static List<String> ofUnreachable(NodeId member, ClusterRecord record, boolean ignored) {
     if (MajorityRecovery.lastLeader(record).equals(Optional.of(member))) {
       return List.of(
@@ -168,7 +157,7 @@ public final class AcceptDataPolicy {
     return ignored
         ? List.of()
         : List.of(
-            "%s is unreachable, so the version of its agent is unknown. Start the agent, or use --ignore-unreachable if it is newer than 0.2."
+            "%s is unreachable. Start its agent, or use --ignore-unreachable to continue without it."
                 .formatted(member));
   }
 

@@ -8,7 +8,6 @@ import dev.matriarch.protocol.operator.request.MemberRequest;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.KnownMembers;
-import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.slot.SlotNames;
 import java.util.Collection;
@@ -25,7 +24,7 @@ import java.util.stream.Collectors;
  * proposes the change.
  *
  * @param running the members whose agents are reachable, including the leader
- * @param announced the address that each agent last sent with its status. An older agent sends none
+ * @param announced the address that each agent last sent with its status
  */
 public record MemberPolicy(
     ClusterRecord record,
@@ -37,7 +36,6 @@ public record MemberPolicy(
   public Optional<OperatorAnswer> obstacle(MemberRequest request) {
     return (request.kind() == Kind.ADD ? notAddable(request) : notSpare(request))
         .or(() -> clash(request))
-        .or(() -> olderAgent(request.member()))
         .map(OperatorAnswer::notPossible)
         .or(() -> stillRunning(request));
   }
@@ -144,29 +142,6 @@ public record MemberPolicy(
         return Optional.of(
             "%s and %s would use the same replication slot. Choose another name."
                 .formatted(member, other));
-      }
-    }
-    return Optional.empty();
-  }
-
-  /**
-   * An older agent would never learn of the change. Once there is a list, all voters have passed
-   * this check, and so may be unreachable.
-   */
-  private Optional<String> olderAgent(NodeId member) {
-    for (var other : record.voterNodes()) {
-      if (other.equals(member) || other.equals(known.self()) || announced.containsKey(other)) {
-        continue;
-      }
-      if (running.contains(other)) {
-        return Optional.of(
-            "%s runs an older version of Matriarch. Upgrade all agents first.".formatted(other));
-      }
-      if (known.list().equals(MemberList.NONE)) {
-        return Optional.of(
-            ("%1$s is unreachable, and may have an older version of Matriarch. Start its agent,"
-                    + " or run `matriarch remove %1$s` first.")
-                .formatted(other));
       }
     }
     return Optional.empty();

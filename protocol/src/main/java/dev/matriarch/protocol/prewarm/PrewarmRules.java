@@ -5,7 +5,6 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
@@ -18,9 +17,6 @@ public final class PrewarmRules {
    * within a minute.
    */
   public static final Duration SWITCHOVER_WAIT = Duration.ofSeconds(30);
-
-  /** The first version of the dynamic settings whose agents know the messages. */
-  private static final int FIRST_VERSION = 4;
 
   private static final long REPLAY_BACKLOG_MAX_BYTES = 64L << 20;
 
@@ -48,11 +44,9 @@ public final class PrewarmRules {
         && view.self().toReplay() <= REPLAY_BACKLOG_MAX_BYTES;
   }
 
-  /** The member to ask for the list; empty if the leader runs Patroni or an older agent. */
+  /** The member to ask for the list; empty if the leader runs Patroni. */
   public static Optional<NodeId> source(NodeView view) {
-    return otherLeader(view)
-        .filter(it -> it.ability().flatMap(Ability::configVersion).orElse(0) >= FIRST_VERSION)
-        .map(MemberStatus::node);
+    return otherLeader(view).filter(MemberStatus::runsMatriarch).map(MemberStatus::node);
   }
 
   /** How much longer than usual the request may take. */

@@ -10,7 +10,6 @@ import static dev.matriarch.protocol.election.Bench.nothing;
 import static dev.matriarch.protocol.election.Bench.opinion;
 import static dev.matriarch.protocol.election.Bench.record;
 import static dev.matriarch.protocol.election.Bench.set;
-import static dev.matriarch.protocol.election.Bench.store;
 import static dev.matriarch.protocol.election.Bench.stored;
 import static dev.matriarch.protocol.election.Bench.value;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -25,7 +24,6 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Version;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -212,22 +210,5 @@ class DetectionRulesTest {
     node.hears(new ElectionMessage.PreVote(C, 1, 5));
 
     assertThat(node.sent(C, ElectionMessage.PreVote.class)).hasSize(1);
-  }
-
-  @Test
-  void anAgentOfTheFirstReleaseGetsHeartbeatsAsOftenAsItExpects() {
-    var leader = new Bench(stored(value(ballot(5, A), 1, record(5, A, 3))), ElectionTiming.DEFAULT);
-    leader.reports(Bench.primary(3)).ticksAfter(1);
-    leader.hears(Bench.promise(B, leader.ballot(), Optional.empty()));
-    var version = new Version(leader.ballot(), 1);
-    leader.hears(new ElectionMessage.Accepted(B, store(B), version)).ticksAfter(1);
-
-    leader.hears(Bench.granted(B, store(B), version, 1));
-    assertThat(leader.leader().nextHeartbeatAt().minus(leader.now))
-        .isEqualTo(Duration.ofMillis(400));
-    leader.hears(
-        new ElectionMessage.Granted(C, store(C), version.ballot(), 1, version, false, false));
-    assertThat(leader.leader().nextHeartbeatAt().minus(leader.now))
-        .isEqualTo(Duration.ofMillis(100));
   }
 }

@@ -52,15 +52,13 @@ class AcceptDataPolicyTest {
     record = record.withConfig(Map.of("standby_cluster", Map.of("host", "source")), 5_000);
     hears(member(A).primary());
     hears(member(B).tags(Map.of("nofailover", true)));
-    hears(member(C).version("0.2.0"));
 
     assertThat(problems(true))
         .satisfiesExactlyInAnyOrder(
             it -> assertThat(it).contains("standby cluster"),
             it -> assertThat(it).contains("not paused"),
             it -> assertThat(it).contains("b cannot become the leader", "nofailover"),
-            it -> assertThat(it).contains("running as primary on a"),
-            it -> assertThat(it).contains("agent of c has version 0.2.0"));
+            it -> assertThat(it).contains("running as primary on a"));
   }
 
   @Test

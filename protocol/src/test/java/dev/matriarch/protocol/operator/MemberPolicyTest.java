@@ -84,14 +84,4 @@ class MemberPolicyTest {
     return new MemberPolicy(Bench.record(5, A, 3), known, running, announced)
         .members(new MemberRequest(Kind.REMOVE, member, Optional.empty(), true));
   }
-
-  @Test
-  void anAgentThatMayBeOlderPreventsTheFirstChange() {
-    announced.remove(C);
-    assertThat(ask(Kind.ADD, "d", "d")).contains("c runs an older version");
-    running.remove(C);
-    assertThat(ask(Kind.ADD, "d", "d")).contains("c is unreachable");
-    assertThat(ask(Kind.REPLACE, "c", "e")).isEmpty();
-    assertThat(ask(Kind.ADD, "d", "d")).isEmpty();
-  }
 }

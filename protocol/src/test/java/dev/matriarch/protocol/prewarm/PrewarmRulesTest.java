@@ -6,7 +6,6 @@ import dev.matriarch.protocol.explain.Members;
 import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
-import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.StatusBuilder;
@@ -14,14 +13,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class PrewarmRulesTest {
   private static final Optional<NodeId> LEADER = Optional.of(Members.B);
   private final StatusBuilder self = StatusBuilder.standby(Members.A, 1L << 30).streaming();
-  private int leaderVersion = DynamicSettings.VERSION;
+  private Optional<Ability> ability = Optional.of(Ability.FREE);
 
   @Test
   void duringAFailoverAStandbyKeepsItsCacheButLeavesTheDiskAlone() {
@@ -45,23 +43,14 @@ class PrewarmRulesTest {
   }
 
   @Test
-  void anOlderLeaderIsNotAsked() {
+  void aLeaderWithPatroniIsNotAsked() {
     assertThat(PrewarmRules.source(view(LEADER))).isEqualTo(LEADER);
-    leaderVersion = 3;
+    ability = Optional.empty();
     assertThat(PrewarmRules.source(view(LEADER))).isEmpty();
   }
 
   private NodeView view(Optional<NodeId> leader) {
-    var ability =
-        new Ability(
-            Set.of(),
-            Optional.empty(),
-            true,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.of(leaderVersion));
-    var other = new StatusBuilder(Members.B).ability(Optional.of(ability)).build();
+    var other = new StatusBuilder(Members.B).ability(ability).build();
     var base = Members.healthy().view();
     return new NodeView(
         "test",

@@ -31,8 +31,7 @@ import org.slf4j.LoggerFactory;
  * may block, such as listing the interfaces, runs on other threads than the supervisor's.
  */
 public final class VirtualAddresses implements AutoCloseable {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(VirtualAddresses.class);
+  private static final Logger LOG = LoggerFactory.getLogger(VirtualAddresses.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Duration GONE_POLL = Duration.ofMillis(2);
 

@@ -34,8 +34,7 @@ public record AuthQuery(String text) {
           + " ELSE rolpassword END FROM pg_catalog.pg_authid WHERE rolname OPERATOR(pg_catalog.=)"
           + " $1 AND rolcanlogin";
 
-  private static final Logger LOG =
-      LoggerFactory.getLogger(AuthQuery.class);
+  private static final Logger LOG = LoggerFactory.getLogger(AuthQuery.class);
 
   /** Identifies the query that 0.4.0 installed, also if the operator has added conditions. */
   private static final String NULL_IF_EXPIRED = "pg_catalog.now() THEN NULL ELSE rolpassword END";

@@ -20,8 +20,7 @@ import org.slf4j.LoggerFactory;
  * undo} afterward.
  */
 record ClientEvictions(Console console, PendingUndo undo) {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(ClientEvictions.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ClientEvictions.class);
 
   private static final String LOGIN_TIMEOUT = "client_login_timeout";
 

@@ -23,8 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /** Performs the actions of {@link PoolerRules} on one PgBouncer process. For one thread. */
 final class ConsoleWork implements AutoCloseable {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(ConsoleWork.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ConsoleWork.class);
 
   /**
    * Like PAUSE, RELOAD fails the logins to the server that it interrupts, so it waits this long for

@@ -11,7 +11,6 @@ import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.io.IOException;
@@ -31,8 +30,7 @@ import org.slf4j.LoggerFactory;
  * thread.
  */
 public final class LoginUpkeep {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(LoginUpkeep.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LoginUpkeep.class);
   private static final String SUBJECT = "pgbouncer logins";
 
   /** What the files depend on besides the member's own settings. */
@@ -48,7 +46,7 @@ public final class LoginUpkeep {
               node.dynamic(),
               leader
                   .filter(it ->
-                      CatalogAccess.isOlder(it)
+                      !it.runsMatriarch()
                           || it.problems().orElse(List.of()).stream()
                               .anyMatch(text -> text.startsWith(LookupFunction.FAILURE)))
                   .isEmpty(),

@@ -37,8 +37,7 @@ import org.slf4j.LoggerFactory;
 
 /** Runs the {@link PoolerRules} for each PgBouncer process of this host, on a thread each. */
 public final class PgBouncerKeeper implements AutoCloseable {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(PgBouncerKeeper.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PgBouncerKeeper.class);
 
   private static final Duration LOGINS_EVERY = Duration.ofSeconds(1);
   private static final Duration ADMISSION_EVERY = Duration.ofSeconds(10);

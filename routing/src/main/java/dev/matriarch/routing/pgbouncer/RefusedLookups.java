@@ -28,8 +28,7 @@ import org.slf4j.LoggerFactory;
  * would hide from the lookup function which database a client asks for.
  */
 final class RefusedLookups {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(RefusedLookups.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RefusedLookups.class);
 
   /** No such database, closed, connection limit, not admitted, no CONNECT privilege. */
   private static final String REFUSALS = "3D000|55000|53300|28000|42501";

@@ -84,7 +84,8 @@ public final class Logging {
       Optional.ofNullable(OWN_LEVELS.remove(logger))
           .ifPresent(it -> logger.setLevel(it.orElse(null)));
     }
-    settings.loggers()
+    settings
+        .loggers()
         .forEach((name, level) -> {
           var logger = context.getLogger(name);
           OWN_LEVELS.put(logger, Optional.ofNullable(logger.getLevel()));

@@ -103,8 +103,7 @@ record DumpClient(StepClient steps, ResultOption result, ClusterReport cluster) 
                 member.name(), reply.as(DumpReport.class).backup());
         return member;
       }
-      var reason = reply.isUnknownRequest() ? "the agent is too old. Upgrade it." : reply.text();
-      refusals.computeIfAbsent(reason, _ -> new ArrayList<>()).add(member.name());
+      refusals.computeIfAbsent(reply.text(), _ -> new ArrayList<>()).add(member.name());
       if (!REFUSALS.contains(reply.status())) {
         break;
       }

@@ -2,7 +2,6 @@ package dev.matriarch.app.cli.data;
 
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.table.ResultOption;
-import dev.matriarch.protocol.model.ShellWords;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import dev.matriarch.protocol.response.RestoreReport;
@@ -110,22 +109,6 @@ record RestoreClient(StepClient steps, ResultOption result) {
             .formatted(String.join(", ", names));
   }
 
-  /** For an agent up to 0.5, which names neither the databases nor PostgreSQL's user. */
-  private static List<String> psql(RestoreReport status) {
-    var command =
-        List.of(
-            "psql",
-            "-h",
-            status.directory(),
-            "-p",
-            "" + status.port(),
-            "-U",
-            status.user(),
-            "-d",
-            "postgres");
-    return List.of(ShellWords.asUser("postgres", command));
-  }
-
   /** Says what the operator can do next, and fails if the restore has. */
   void report(Member owner, RestoreReport status) {
     result.print(status.exists() ? StepClient.ofMember(owner.name(), status) : Map.of());
@@ -161,7 +144,7 @@ record RestoreClient(StepClient steps, ResultOption result) {
                   %s
                 Then run `matriarch restore --replace-data` or `matriarch restore --abort`.
                 """,
-                owner.name(), String.join("\n  ", status.psql().orElseGet(() -> psql(status))));
+                owner.name(), String.join("\n  ", status.psql().orElse(List.of())));
       }
       case "stopping", "replacing" ->
           throw new CliFailure(

@@ -54,10 +54,6 @@ public final class RestoreCommand extends ChangeCommand {
               + " --to, do so after restoring.")
   private boolean replaces;
 
-  /** The former name of {@code --replace-data}. It does not combine with {@code --to}. */
-  @Option(names = "--confirm", hidden = true)
-  private boolean confirms;
-
   @Option(
       names = "--stop-at-hole",
       description = "With --to: accept the loss of all commits after a missing WAL segment.")
@@ -98,14 +94,12 @@ public final class RestoreCommand extends ChangeCommand {
 
   @Override
   public Integer call() {
-    if (Stream.of(to.isPresent() || replaces, confirms, aborts, finishes).filter(it -> it).count()
-        > 1) {
+    if (Stream.of(to.isPresent() || replaces, aborts, finishes).filter(it -> it).count() > 1) {
       throw new ParameterException(
           spec.commandLine(),
           "of --to, --replace-data, --abort and --finish, only the first two can be combined");
     }
-    if (listsDrops
-        && (to.isPresent() || replaces || confirms || aborts || finishes || dump.isGiven())) {
+    if (listsDrops && (to.isPresent() || replaces || aborts || finishes || dump.isGiven())) {
       throw new ParameterException(
           spec.commandLine(),
           "--list-drops only lists. Run it without --to and the other actions.");
@@ -121,7 +115,7 @@ public final class RestoreCommand extends ChangeCommand {
     if (allowsDamage && target.isEmpty()) {
       throw new ParameterException(spec.commandLine(), "--allow-damaged requires --to");
     }
-    if (dump.isGiven() && (replaces || confirms || finishes || ignoresUnreachable)) {
+    if (dump.isGiven() && (replaces || finishes || ignoresUnreachable)) {
       throw new ParameterException(
           spec.commandLine(),
           "--dump replaces no data, so it cannot be combined with --replace-data, --finish or"
@@ -131,7 +125,7 @@ public final class RestoreCommand extends ChangeCommand {
     if (mistake.isPresent()) {
       throw new ParameterException(spec.commandLine(), mistake.get());
     }
-    replaces |= confirms;
+
     try (var agents = agents()) {
       var client = new RestoreClient(new StepClient(agents, "/restore"), result);
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());

@@ -92,9 +92,7 @@ record StepClient(AgentClient agents, String path) {
   }
 
   static String refusal(Member member, AgentClient.Reply reply) {
-    return reply.isUnknownRequest()
-        ? "the agent of %s is too old. Upgrade it".formatted(member.name())
-        : "%s: %s".formatted(member.name(), reply.text());
+    return "%s: %s".formatted(member.name(), reply.text());
   }
 
   /**

@@ -130,7 +130,7 @@ abstract class HostCommand extends ChangeCommand {
     change.apply();
     hba.run(change.agents(), err());
     var cluster = new CertificateClient(change.agents(), out(), err());
-    if (own.cluster().tls().isPresent() && cluster.isSupported()) {
+    if (own.cluster().tls().isPresent()) {
       folder
           .certificate()
           .ifPresentOrElse(cluster::admit, () -> warnIfRevoked(change.member(), cluster));

@@ -102,10 +102,7 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
           throw new CliFailure(
               "%s rejected the login. Check restapi.authentication, and that you may read the configuration file."
                   .formatted(leader.name()));
-      case 501 ->
-          throw new CliFailure(
-              "%s runs an older version of Matriarch. Upgrade all agents first."
-                  .formatted(leader.name()));
+
       default -> throw new CliFailure(reply.text());
     };
   }

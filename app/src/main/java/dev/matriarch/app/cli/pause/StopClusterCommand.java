@@ -29,9 +29,6 @@ import picocli.CommandLine.Option;
       "It stays down until 'start-cluster', also if the hosts reboot. The agents keep running."
     })
 public final class StopClusterCommand extends ChangeCommand {
-  /** The first configuration version whose agents stop their PostgreSQL. */
-  private static final int VERSION_MIN = 5;
-
   @Mixin private final ClusterName clusterName = new ClusterName();
   @Mixin private final Consent consent = new Consent();
 
@@ -104,10 +101,8 @@ public final class StopClusterCommand extends ChangeCommand {
   }
 
   private void requireReady(Member member) {
-    if (member.configVersion().orElse(0) < VERSION_MIN) {
-      throw refusal(
-          "%s runs Patroni or an older version of Matriarch. Upgrade all agents first."
-              .formatted(member.name()));
+    if (member.configVersion().isEmpty()) {
+      throw refusal("%s runs Patroni. Replace it with an agent first.".formatted(member.name()));
     }
     if (member.procedure().isPresent()) {
       throw refusal(

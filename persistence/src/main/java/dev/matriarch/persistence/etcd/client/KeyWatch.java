@@ -18,8 +18,7 @@ import org.slf4j.LoggerFactory;
  * calls back each time, so the caller polls meanwhile.
  */
 final class KeyWatch implements AutoCloseable {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(KeyWatch.class);
+  private static final Logger LOG = LoggerFactory.getLogger(KeyWatch.class);
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 

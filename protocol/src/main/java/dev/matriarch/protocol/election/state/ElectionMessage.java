@@ -62,8 +62,8 @@ public sealed interface ElectionMessage {
    * The reply to a heartbeat: the voter has granted the lease from its receipt of heartbeat {@code
    * number}, and has {@code version} of the record.
    *
-   * @param patient false from an agent of release 0.2.0, whose default {@code suspicion} is too
-   *     short for the current default {@code heartbeat}
+   * @param patient always true; without it, a leader of release 0.6.0 sends a heartbeat every 100
+   *     ms
    * @param address whether the voter has also granted the {@link AddressLease}
    */
   record Granted(

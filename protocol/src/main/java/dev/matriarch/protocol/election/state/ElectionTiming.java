@@ -174,7 +174,7 @@ public record ElectionTiming(
 
   public static final ElectionTiming DEFAULT = of(DetectionSettings.DEFAULT);
 
-  /** The timeouts of release 0.2.0, whose agents may be members during a rolling upgrade. */
+  /** Short timeouts, for elections that run in one process. */
   public static final ElectionTiming FAST =
       of(
           new DetectionSettings(

@@ -11,7 +11,7 @@ public sealed interface AcceptDataRequest extends OperatorRequest {
    * The data that this member offers.
    *
    * @param directory beside the data directory; empty: the data directory itself
-   * @param ignoresUnreachable the operator knows that no unreachable member has an older agent
+   * @param ignoresUnreachable the operator agrees to continue without unreachable members
    */
   record Offer(Optional<String> directory, boolean ignoresUnreachable) {}
 

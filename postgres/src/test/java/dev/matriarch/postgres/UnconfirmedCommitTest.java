@@ -272,7 +272,10 @@ class UnconfirmedCommitTest {
     for (var row = 0; row < rows; row++) {
       var insert = "INSERT INTO t VALUES (%d)".formatted(row);
       new Client(primary).start(insert).await(COMMITTING);
-      retries.get(row).start(forms.get(row % forms.size()).formatted(insert)).await("wait_event_type = 'Lock'");
+      retries
+          .get(row)
+          .start(forms.get(row % forms.size()).formatted(insert))
+          .await("wait_event_type = 'Lock'");
     }
 
     primary.signal(signal);

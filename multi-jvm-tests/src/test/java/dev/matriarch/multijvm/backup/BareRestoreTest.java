@@ -38,7 +38,8 @@ class BareRestoreTest {
         node.setEnvironment("PATH", path(repository));
         node.edit(
             "  dcs:\n",
-            "  dcs:\n    backup: {stanza: main, repository: %s, encrypt: true}\n".formatted(backups));
+            "  dcs:\n    backup: {stanza: main, repository: %s, encrypt: true}\n"
+                .formatted(backups));
       }
       cluster.startAll();
       var leader = cluster.awaitHealthy();
@@ -76,7 +77,8 @@ class BareRestoreTest {
   }
 
   private static List<String> documentedCommands() {
-    var section = UncheckedFiles.read(MANUAL).replaceFirst("(?s).*## Restoring without Matriarch", "");
+    var section =
+        UncheckedFiles.read(MANUAL).replaceFirst("(?s).*## Restoring without Matriarch", "");
     return section.replaceFirst("(?s).*?```sh\n(.*?)```.*", "$1").lines().toList();
   }
 

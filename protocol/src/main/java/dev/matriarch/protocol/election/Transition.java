@@ -1,6 +1,5 @@
 package dev.matriarch.protocol.election;
 
-import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.election.state.AddressLease;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionEffect;
@@ -16,6 +15,7 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.election.state.Suspicion;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.VoterState;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package dev.matriarch.protocol.lifecycle;
 
-import dev.matriarch.protocol.lifecycle.standby.KeptWalRules;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.report.ElectionReport;
 import dev.matriarch.protocol.lifecycle.request.AgentStopRules;
 import dev.matriarch.protocol.lifecycle.standby.FeedRules;
+import dev.matriarch.protocol.lifecycle.standby.KeptWalRules;
 import dev.matriarch.protocol.lifecycle.standby.StallRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
@@ -52,7 +52,9 @@ final class PolicyView {
         instance,
         node.lease(),
         node.readings().guardian().deadline(),
-        orders.forData(incarnation, registered).orAssigning(KeptWalRules.idToAssign(node, instance)),
+        orders
+            .forData(incarnation, registered)
+            .orAssigning(KeptWalRules.idToAssign(node, instance)),
         node.fenceState(),
         node.walFence().upstream(),
         incarnation.isPresent()

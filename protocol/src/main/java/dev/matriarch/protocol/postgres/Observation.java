@@ -68,7 +68,8 @@ public record Observation(
   }
 
   public Observation with(Seen other) {
-    return new Observation(epoch, other, postmaster, shuttingDown, incarnation, generation, ahead, kept);
+    return new Observation(
+        epoch, other, postmaster, shuttingDown, incarnation, generation, ahead, kept);
   }
 
   public Observation keeping(Optional<KeptWal> wal) {

@@ -1,6 +1,5 @@
 package dev.matriarch.protocol.election;
 
-import dev.matriarch.protocol.postgres.KeptWal;
 import static dev.matriarch.protocol.election.Bench.A;
 import static dev.matriarch.protocol.election.Bench.B;
 import static dev.matriarch.protocol.election.Bench.C;
@@ -13,6 +12,7 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.postgres.WalSource;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Version;

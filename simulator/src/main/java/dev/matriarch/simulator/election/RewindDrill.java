@@ -1,6 +1,5 @@
 package dev.matriarch.simulator.election;
 
-import java.util.Set;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.RebuildWait;
 import dev.matriarch.simulator.basis.Dice;
@@ -10,6 +9,7 @@ import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**

@@ -1,11 +1,11 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.lifecycle.health.ReachRules;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.lifecycle.standby.KeptWalRules;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -8,6 +7,7 @@ import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RejoinRules;

@@ -311,7 +311,8 @@ final class ScenarioExpectations {
   }
 
   private static Optional<String> keepsWal(ElectionHost host) {
-    return Optional.of(host.id + " keeps none").filter(_ -> host.postgres.kept.observed().isEmpty());
+    return Optional.of(host.id + " keeps none")
+        .filter(_ -> host.postgres.kept.observed().isEmpty());
   }
 
   private Optional<String> nothingLost() {

@@ -1,8 +1,8 @@
 package dev.matriarch.protocol.election.state;
 
-import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.postgres.WalSource;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;

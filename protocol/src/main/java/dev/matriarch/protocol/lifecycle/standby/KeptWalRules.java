@@ -1,17 +1,17 @@
 package dev.matriarch.protocol.lifecycle.standby;
 
-import dev.matriarch.protocol.postgres.Observation;
-import java.util.HashSet;
-import java.util.List;
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.KeptWal;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.status.MemberStatus;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 
 /**

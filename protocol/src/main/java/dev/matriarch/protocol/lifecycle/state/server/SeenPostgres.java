@@ -13,8 +13,8 @@ import java.util.Optional;
  *
  * @param observed the last observation; empty if an operation may have invalidated it
  * @param shutDown what a stop in progress has found: the server writes nothing more
- * @param incarnation the ID in the data directory; 0 for data without one. While WAL is kept, it
- *     is the ID of that copy, because an interrupted rewind destroys the one in the directory
+ * @param incarnation the ID in the data directory; 0 for data without one. While WAL is kept, it is
+ *     the ID of that copy, because an interrupted rewind destroys the one in the directory
  * @param primarySince present if the server was a primary when it last answered
  * @param shuttingDownSince since when it has been shutting down on a request from outside the agent
  * @param generation the generation ID in the data directory, as last observed

@@ -540,12 +540,12 @@ public final class Views {
   }
 
   private Views history(PrimaryContact.History history) {
-    return detail(detail.with(detail.service(), history, detail.draining()));
+    return detail(detail.with(detail.service(), history, detail.draining(), 0));
   }
 
   /** This primary is about to stop on request. */
   public Views draining() {
-    return detail(detail.with(detail.service(), detail.primary(), true));
+    return detail(detail.with(detail.service(), detail.primary(), true, 0));
   }
 
   /** The cluster uses etcd, which answers. */

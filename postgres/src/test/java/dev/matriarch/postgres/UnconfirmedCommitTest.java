@@ -21,6 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,21 +40,23 @@ class UnconfirmedCommitTest {
   private static final String HELD = "wait_event_type = 'Extension'";
   private static final String COMMITTING = "wait_event = 'SyncRep'";
 
+  private static Optional<TestHost> template = Optional.empty();
+  private static Path programs = TestPrograms.BINARIES.directory();
+
   private final String major;
-  private final Path programs;
   private final List<Client> clients = new ArrayList<>();
   private final TestHost primary;
   private final TestHost standby;
 
   UnconfirmedCommitTest(String major) throws IOException {
     this.major = major;
-    programs = TestPrograms.unpacked("postgresql", major);
-    primary = host("a");
-    standby = host("b");
+    primary = host("a", major);
+    standby = host("b", major);
   }
 
   /** Not in memory, which is often mounted with noexec. */
-  private TestHost host(String name) throws IOException {
+  private static TestHost host(String name, String major) throws IOException {
+    var programs = TestPrograms.unpacked("postgresql", major);
     var host =
         new TestHost(name, Files.createTempDirectory("matriarch-guard"), "", "", "", programs);
     Files.copy(GuardedServer.compiled(major), host.root().resolve("commit_guard.so"));
@@ -62,10 +66,23 @@ class UnconfirmedCommitTest {
     return host;
   }
 
+  @BeforeParameterizedClassInvocation
+  static void createTemplate(String major) throws IOException {
+    var host = host("a", major);
+    template = Optional.of(host);
+    programs = TestPrograms.unpacked("postgresql", major);
+    run(host, "initdb", "--no-sync", "--auth=trust", "--username=postgres", "--wal-segsize=1");
+  }
+
+  @AfterParameterizedClassInvocation
+  static void removeTemplate() throws IOException {
+    template.orElseThrow().close();
+  }
+
   /** Leaves the primary running, and its synchronous standby stopped. */
   @BeforeEach
   void begin() throws Exception {
-    run(primary, "initdb", "--no-sync", "--auth=trust", "--username=postgres", "--wal-segsize=1");
+    copy(template.orElseThrow(), primary);
     configure(
         primary,
         """
@@ -79,8 +96,7 @@ class UnconfirmedCommitTest {
         wal_retrieve_retry_interval = 100ms
         synchronous_standby_names = b
         """);
-    var from = primary.dataDir() + "/.";
-    TestInstance.run(PgFixture.OS_USER, "cp", "-a", from, standby.dataDir().toString());
+    copy(primary, standby);
     Files.createFile(standby.dataDir().resolve("standby.signal"));
     configure(standby, "primary_conninfo = '%s application_name=b'".formatted(conninfo(primary)));
     start(primary);
@@ -312,18 +328,22 @@ class UnconfirmedCommitTest {
     start(primary);
   }
 
-  private void start(TestHost host) {
+  private static void start(TestHost host) {
     var options =
         "--options=-p %d -c shared_preload_libraries=%s"
             .formatted(host.endpoint().port(), host.root().resolve("commit_guard.so"));
     run(host, "pg_ctl", "start", "--log=" + host.dataDir().resolve("server.log"), options);
   }
 
-  private void stop(TestHost host, String mode) {
+  private static void stop(TestHost host, String mode) {
     run(host, "pg_ctl", "stop", "--mode=" + mode);
   }
 
-  private void run(TestHost host, String program, String... arguments) {
+  private static void copy(TestHost from, TestHost to) {
+    TestInstance.run(PgFixture.OS_USER, "cp", "-a", from.dataDir() + "/.", to.dataDir().toString());
+  }
+
+  private static void run(TestHost host, String program, String... arguments) {
     var command = Stream.of(programs.resolve(program).toString(), "--pgdata=" + host.dataDir());
     TestInstance.run(
         PgFixture.OS_USER, Stream.concat(command, Stream.of(arguments)).toArray(String[]::new));

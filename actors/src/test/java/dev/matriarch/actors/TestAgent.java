@@ -108,7 +108,7 @@ public final class TestAgent {
 
     public WalExchange exchangeWal(ActorTestKit kit, TestHost host) {
       var exchange = new WalExchange(host.name(), it -> Optional.ofNullable(exchanges.get(it)));
-      exchanges.put(host.name(), kit.spawn(exchange.behavior(host.dataDir())));
+      exchanges.put(host.name(), kit.spawn(exchange.behavior(host.postgres.keptWal().bytes())));
       return exchange;
     }
 
@@ -208,7 +208,8 @@ public final class TestAgent {
                 Duration.ZERO,
                 Optional.empty(),
                 Map.of(),
-                EVERY_RELEASE, Optional.empty())));
+                EVERY_RELEASE,
+                Optional.empty())));
   }
 
   public ClusterRecord record(int term, NodeId leader, int timeline, Optional<String> identifier) {

@@ -49,7 +49,9 @@ public record Event(String id, Instant at, Map<String, String> fields) {
     CONDITION_ENDED,
     REQUEST,
     REQUEST_REFUSED,
-    SUBSCRIPTION_PROTECTED;
+    WAL_NOT_KEPT,
+    SUBSCRIPTION_PROTECTED,
+    COMMITS_UNREPLICATED;
 
     private final String text = name().toLowerCase(Locale.ROOT);
   }

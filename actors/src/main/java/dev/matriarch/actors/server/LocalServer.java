@@ -82,7 +82,8 @@ public final class LocalServer {
       Optional<ArchiveBacklog> archiveBacklog,
       Optional<ArchiveRepair> archiveRepair,
       Optional<BackupReport> backup,
-      VolumeWatch.Found files) {
+      VolumeWatch.Found files,
+      long periodsAlone) {
     public static final Upkeep NONE =
         new Upkeep(
             false,
@@ -91,7 +92,8 @@ public final class LocalServer {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            VolumeWatch.Found.NONE);
+            VolumeWatch.Found.NONE,
+            0);
   }
 
   private final PostgresHost host;
@@ -150,7 +152,7 @@ public final class LocalServer {
     current =
         new CurrentOperation(
             context, inbox, it -> reports.accept(new JobReport.OperationEnded(it)));
-    operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf);
+    operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf, events);
     rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
     commitSettings = new CommitSettingsWatch(host, problems, events);
@@ -158,7 +160,7 @@ public final class LocalServer {
     collations = new CollationWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
     identity = new StandbyIdentityWatch(host, problems);
-    sync = new SyncKeeper(host, problems, reports);
+    sync = new SyncKeeper(host, problems, reports, events);
     writes = new WriteAttempts(host, inbox);
     ahead = new AheadWatch(host, inbox, problems);
     stalls = new StallWatch(host, inbox, problems);
@@ -365,6 +367,7 @@ public final class LocalServer {
         archive.backlog(),
         unarchived.look(node, archive.backlog(), now),
         BackupReport.of(backup, tests, recoveryNote.look(node)),
-        disks.look(now));
+        disks.look(now),
+        sync.periodsAlone());
   }
 }

@@ -16,6 +16,7 @@ import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -67,6 +68,9 @@ public final class Probe {
   /** The generation ID that was last read from the data directory. */
   private Optional<Long> generation = Optional.empty();
 
+  /** As last read. */
+  private Optional<KeptWal> kept = Optional.empty();
+
   /** From the request in progress. */
   private Optional<Long> proposed = Optional.empty();
 
@@ -90,7 +94,7 @@ public final class Probe {
   private Behavior<Command> begin(Look look, Consumer<Observation> watcher) {
     return Behaviors.setup(context -> {
       var self = context.getSelf();
-      BackgroundTask.start("probe", () -> self.tell(new Looked(look(look))));
+      BackgroundTask.start("probe", () -> self.tell(new Looked(look(look).keeping(readKeptWal()))));
       return looking(watcher, Optional.empty());
     });
   }
@@ -167,6 +171,15 @@ public final class Probe {
         seen instanceof Seen.NoData none && !none.remains()
             ? Optional.empty()
             : host.resources().mark().ahead());
+  }
+
+  private Optional<KeptWal> readKeptWal() {
+    try {
+      kept = host.keptWal().read();
+    } catch (IOException e) {
+      LOG.debug("could not read {}: {}", host.keptWal().directory(), e.toString());
+    }
+    return kept;
   }
 
   /** Returns why the ID could not be read. */

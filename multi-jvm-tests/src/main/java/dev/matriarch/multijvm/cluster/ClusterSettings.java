@@ -28,7 +28,8 @@ public record ClusterSettings(
   }
 
   /**
-   * Asynchronous replication, fast failure detection, and servers that need little memory and disk.
+   * Asynchronous replication without strict mode, fast failure detection, and servers that need
+   * little memory and disk.
    *
    * @param lease the {@code ttl}, in whole seconds
    */
@@ -43,6 +44,8 @@ public record ClusterSettings(
                 "suspicion",
                 "0.5",
                 "synchronous_mode",
+                "false",
+                "synchronous_mode_strict",
                 "false")),
         new TreeMap<>(
             Map.of(
@@ -72,6 +75,11 @@ public record ClusterSettings(
       settings = settings.with(change.getKey(), change.getValue());
     }
     return settings;
+  }
+
+  /** The value of a top-level key in the shipped example. */
+  public static String shipped(String key) {
+    return Example.before(Example.after("\n" + Example.dcs(), "\n" + key + ": "), "\n");
   }
 
   /** Why {@link #with(Map)} cannot apply these changes. Agents would only warn of such a key. */

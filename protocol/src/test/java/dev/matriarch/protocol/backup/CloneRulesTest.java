@@ -10,12 +10,9 @@ import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.backup.BackupReport;
-import dev.matriarch.protocol.sync.SyncMode;
-import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -84,10 +81,8 @@ class CloneRulesTest {
   }
 
   private static boolean isAwaited(boolean strict, Tags tags, MemberStatus standby) {
-    var policy =
-        new SyncPolicy(SyncMode.QUORUM, strict, 1, OptionalLong.empty(), Duration.ofSeconds(1));
     var leader = MemberStatus.builder(new NodeId("a")).build();
-    return CloneRules.isAwaited(new NodeId("b"), tags, policy, List.of(leader, standby));
+    return CloneRules.isAwaited(new NodeId("b"), tags, strict, List.of(leader, standby));
   }
 
   private static MemberStatus standby(String name, Tags tags) {

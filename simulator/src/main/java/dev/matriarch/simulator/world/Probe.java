@@ -190,11 +190,11 @@ final class Probe {
     }
     var senders = new ArrayList<InstanceStatus.WalSender>();
     for (var it : postgres.replication.connected()) {
-      senders.add(sender(it.name(), it.identity(), it.walEnd()));
+      senders.add(sender(it.name(), it.identity(), it.walEnd(), it.endsInsideRecord()));
     }
     if (world.mutation != Mutation.COPY_TAKEN_FOR_THE_MEMBER) {
       for (var it : postgres.replication.copies()) {
-        senders.add(sender(IncarnationName.format(it), it, Long.MAX_VALUE));
+        senders.add(sender(IncarnationName.format(it), it, Long.MAX_VALUE, false));
       }
     }
     var started = Instant.ofEpochSecond(postgres.startCount());
@@ -210,10 +210,11 @@ final class Probe {
         postgres.faults.needsHigherLimits);
   }
 
-  private InstanceStatus.WalSender sender(String name, Incarnation identity, long walEnd) {
+  private InstanceStatus.WalSender sender(
+      String name, Incarnation identity, long walEnd, boolean endsInsideRecord) {
     var confirmed = postgres.replication.confirmedBy(identity);
     // The first part of a large record ends with a page.
-    var isCut = confirmed == walEnd && world.host(identity.node()).postgres.tail.partialBytes() > 0;
+    var isCut = confirmed == walEnd && endsInsideRecord;
     var flushed =
         Optional.of(new Lsn(isCut ? (confirmed / PAGE_BYTES + 1) * PAGE_BYTES : confirmed));
     // A standby that has skipped the fork's segment flushes later ones, but cannot replay them.

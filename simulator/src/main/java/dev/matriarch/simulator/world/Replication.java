@@ -319,6 +319,10 @@ public final class Replication {
     return postgres.wal.map(Wal::end).orElse(0L);
   }
 
+  boolean endsInsideRecord() {
+    return postgres.tail.partialBytes() > 0;
+  }
+
   long confirmedBy(Incarnation standby) {
     return confirmed.getOrDefault(standby, 0L);
   }

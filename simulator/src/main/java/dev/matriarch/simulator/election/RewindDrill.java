@@ -68,6 +68,8 @@ final class RewindDrill {
     var leader = primary().orElseThrow();
     var behind = standbys.stream().filter(it -> it != leader).toList();
 
+    // Waiting for slow standbys must be enough by itself.
+    former.postgres.kept.hasRoom = others != Others.SLOW || dice.hits(0.3);
     former.crash(1); // ends the outage
     if (others == Others.DEAD) {
       await("the former leader does not return", () -> node(former).isPresent());

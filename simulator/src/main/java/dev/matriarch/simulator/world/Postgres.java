@@ -30,7 +30,7 @@ public final class Postgres {
 
   public final Replication replication;
   public final WalTail tail;
-  final WalKeeping kept;
+  public final WalKeeping kept;
   public final ServerFaults faults = new ServerFaults();
   public Phase phase = Phase.NONE;
   public Optional<Wal> wal = Optional.empty();

@@ -10,10 +10,12 @@ import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;
 
 /** The WAL that a host has copied before a rewind. It outlasts the data directory. */
-final class WalKeeping {
+public final class WalKeeping {
   private static final double NO_ROOM = 0.1;
 
   private record Copy(long incarnation, long from, Wal wal) {}
+
+  public boolean hasRoom = true;
 
   private final Host host;
   private Optional<Copy> copy = Optional.empty();
@@ -28,7 +30,8 @@ final class WalKeeping {
 
   void keep(KeptWalRules.Keep order, Wal leaders) {
     var world = host.world;
-    if (world.mutation == Mutation.REWOUND_WITHOUT_KEEPING_WAL
+    if (!hasRoom
+        || world.mutation == Mutation.REWOUND_WITHOUT_KEEPING_WAL
         || (world.injectsFaults && world.dice.stream("kept WAL").hits(NO_ROOM))) {
       return;
     }

@@ -86,7 +86,7 @@ final class RewindDrill {
     if (dice.hits(0.5)) {
       pass(dice.between(0, REWIND_MAX_US));
     }
-    if (others != Others.SLOW && needsOneStandby() && dice.hits(0.3)) {
+    if (others != Others.SLOW && sufficesAsStandby(former) && dice.hits(0.3)) {
       var before = world.commits.count();
       await("commits do not resume after a rewind", () -> world.commits.count() > before);
     }
@@ -112,8 +112,9 @@ final class RewindDrill {
     await("there is no primary without the dead leader", () -> primary().isPresent());
   }
 
-  private boolean needsOneStandby() {
-    return world.syncConfig.policy().orElseThrow().nodeCount() == 1;
+  private boolean sufficesAsStandby(ElectionHost host) {
+    return world.syncConfig.policy().orElseThrow().nodeCount() == 1
+        && host.tags().syncPriority() > 0;
   }
 
   /** Outside strict mode, a leader gives up standbys that do not catch up. */

@@ -213,7 +213,11 @@ final class Probe {
   private InstanceStatus.WalSender sender(String name, Incarnation identity, long walEnd) {
     var confirmed = postgres.replication.confirmedBy(identity);
     // The first part of a large record ends with a page.
-    var isCut = confirmed == walEnd && world.host(identity.node()).postgres.tail.partialBytes() > 0;
+    var isCut =
+        confirmed == walEnd
+            && world.hosts().stream()
+                .anyMatch(
+                    it -> it.id.equals(identity.node()) && it.postgres.tail.partialBytes() > 0);
     var flushed =
         Optional.of(new Lsn(isCut ? (confirmed / PAGE_BYTES + 1) * PAGE_BYTES : confirmed));
     // A standby that has skipped the fork's segment flushes later ones, but cannot replay them.

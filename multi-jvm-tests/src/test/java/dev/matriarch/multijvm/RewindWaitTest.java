@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.multijvm.store.EtcdServers;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -102,10 +103,11 @@ class RewindWaitTest {
           // The rewound data needs this record to become consistent, and cannot stream it.
           next.execute("SET synchronous_commit = local; ALTER ROLE replicator NOLOGIN");
           Files.delete(next.dataDir().resolve(LARGE_FILE));
+          var log = former.stateDir().resolve("control/postgresql.log");
           cluster.await(
-              "the start of the rewound data",
+              "the rewound server's first attempt to stream",
               TestCluster.TIMEOUT,
-              () -> Files.exists(former.dataDir().resolve("backup_label.old")));
+              () -> UncheckedFiles.read(log).contains("is not permitted to log in"));
           assertThat(former.tryQuery("SELECT 1")).isEmpty();
         }
         next.crash();

@@ -93,6 +93,8 @@ class UnconfirmedCommitTest {
         wal_level = logical
         max_prepared_transactions = 2
         wal_receiver_status_interval = 1h
+        wal_receiver_timeout = 0
+        wal_sender_timeout = 0
         wal_retrieve_retry_interval = 100ms
         synchronous_standby_names = b
         """);
@@ -288,7 +290,10 @@ class UnconfirmedCommitTest {
     for (var row = 0; row < rows; row++) {
       var insert = "INSERT INTO t VALUES (%d)".formatted(row);
       new Client(primary).start(insert).await(COMMITTING);
-      retries.get(row).start(forms.get(row % forms.size()).formatted(insert)).await("wait_event_type = 'Lock'");
+      retries
+          .get(row)
+          .start(forms.get(row % forms.size()).formatted(insert))
+          .await("wait_event_type = 'Lock'");
     }
 
     primary.signal(signal);

@@ -101,7 +101,8 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     if (ProcessExit.await(postmaster, PROMPT)) {
       return true;
     }
-    // The commit guard hides the rows of waiting commits only if the postmaster ends their sessions.
+    // The commit guard hides the rows of waiting commits only if the postmaster ends their
+    // sessions.
     if (!isPrimary()) {
       ServerProcesses.endingFirst(postmaster).forEach(it -> it.signal(PosixCalls.SIGTERM));
     }

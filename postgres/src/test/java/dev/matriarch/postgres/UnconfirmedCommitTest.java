@@ -93,6 +93,8 @@ class UnconfirmedCommitTest {
         wal_level = logical
         max_prepared_transactions = 2
         wal_receiver_status_interval = 1h
+        wal_receiver_timeout = 0
+        wal_sender_timeout = 0
         wal_retrieve_retry_interval = 100ms
         synchronous_standby_names = b
         """);

@@ -83,7 +83,12 @@ class RevertedStandbyTest {
     cluster.await(
         "the forecast",
         TIMEOUT,
-        () -> lagging.rest().get("/cluster").body().contains("no failover would be possible: " + MISSING));
+        () ->
+            lagging
+                .rest()
+                .get("/cluster")
+                .body()
+                .contains("no failover would be possible: " + MISSING));
 
     var mark = lagging.logMark();
     leader.crash();

@@ -1,8 +1,8 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VersionedRecord;

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -17,6 +20,7 @@ import org.junit.jupiter.api.Test;
 class RevertedStandbyTest {
   private static final String ROWS = "SELECT count(*) FROM t";
   private static final String MISSING = "commits were confirmed up to";
+  private static final Pattern PROMISED = Pattern.compile("\"promised\"[^}]*?\"term\"\\D*(\\d+)");
   private static final Pattern LOCATION = Pattern.compile("\"location\": ?(\\d+)");
 
   @Test
@@ -85,12 +89,12 @@ class RevertedStandbyTest {
         TIMEOUT,
         () -> lagging.rest().get("/cluster").body().contains("no failover would be possible: " + MISSING));
 
-    var mark = lagging.logMark();
+    var term = promisedTerm(lagging);
     leader.crash();
     cluster.await(
-        "three elections, or a failover",
+        "five elections, or a failover",
         TIMEOUT,
-        () -> fences(lagging.logSince(mark)) >= 3 || cluster.primary(standbys).isPresent());
+        () -> promisedTerm(lagging) >= term + 5 || cluster.primary(standbys).isPresent());
     assertThat(cluster.primary(standbys)).as("a primary without the rows").isEmpty();
     for (var standby : standbys) {
       cluster.await("the reason", TIMEOUT, () -> explain(standby).contains(MISSING));
@@ -111,8 +115,13 @@ class RevertedStandbyTest {
         });
   }
 
-  private static long fences(List<String> log) {
-    return log.stream().filter(it -> it.contains("fencing the standby")).count();
+  private static long promisedTerm(JvmNode node) {
+    try {
+      var state = Files.readString(node.stateDir().resolve("voter.json"));
+      return Long.parseLong(PROMISED.matcher(state).results().findFirst().orElseThrow().group(1));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static String explain(JvmNode node) {

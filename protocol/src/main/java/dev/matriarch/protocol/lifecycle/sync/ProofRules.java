@@ -66,7 +66,7 @@ public final class ProofRules {
     var proofs = node.sync().proofs();
     return isFirstTimeline(node)
         || (proofs.timeline() == node.timeline()
-            && proofs.replay().filter(it -> position.compareTo(it.onTimeline()) >= 0).isPresent());
+            && proofs.replay().filter(it -> position.compareTo(it.onTimeline()) > 0).isPresent());
   }
 
   private static Set<Incarnation> streaming(Optional<ReplayProof> replay) {

@@ -183,7 +183,7 @@ class RewindWaitTest {
     cluster.await(
         "the rewind",
         TestCluster.TIMEOUT,
-        () -> Files.exists(former.dataDir().resolve(LARGE_FILE)));
+        () -> former.dataDir().resolve(LARGE_FILE).toFile().length() > 0);
   }
 
   private static void diverge(TestCluster cluster, JvmNode former, JvmNode next) {

@@ -12,6 +12,7 @@ import dev.matriarch.config.settings.WatchdogSettings;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,9 +56,10 @@ class SettingsLoaderTest {
       // The default mode is Patroni's, for compatibility; the sample chooses one without data loss.
       assertThat(written.synchronous())
           .usingRecursiveComparison()
-          .ignoringFields("mode")
+          .ignoringFields("mode", "strictness")
           .isEqualTo(defaults.synchronous());
       assertThat(written.synchronous().mode()).isEqualTo(SyncMode.QUORUM);
+      assertThat(written.synchronous().strictness()).isEqualTo(Strictness.AFTER_FIRST_STANDBY);
     }
   }
 

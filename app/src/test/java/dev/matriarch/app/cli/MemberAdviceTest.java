@@ -22,6 +22,10 @@ final class MemberAdviceTest {
   private static final String RELOAD = "ssh HAPROXY_HOST systemctl reload haproxy";
   private static final String PRINT =
       "matriarch print-config haproxy --haproxy-bind ADDRESS >haproxy.cfg && scp";
+  private static final String CERTIFICATES =
+      """
+      {"current": [], "revocations": [], "virtualIps": [], "pending": [], "warnings": [], "operators": []}
+      """;
   private static final String CONFIG =
       """
       {"maintenance": ["node2", "node3"], "pgbouncer": {"socket": "/var/run/postgresql/.s.PGSQL.6432"}}
@@ -92,7 +96,7 @@ final class MemberAdviceTest {
             .map(it -> "\"node%d\": \"192.0.2.%d:7400\"".formatted(it == 9 ? 3 : it, it))
             .collect(Collectors.joining(", ", "{", "}"));
     var recorded = new HashMap<>(Map.of("/cluster", cluster, "/members", members));
-    recorded.putAll(Map.of("/config", CONFIG, "/patroni", STATUS, "/certificates", "501 old"));
+    recorded.putAll(Map.of("/config", CONFIG, "/patroni", STATUS, "/certificates", CERTIFICATES));
     try (var agent = RecordedAgent.start(recorded)) {
       var result =
           invoke(

@@ -239,10 +239,6 @@ final class OutputTest {
       assertThat(Invoked.run("version", "main", "--url", agents.url()).out())
           .contains("db2: unreachable");
     }
-    try (var older = RecordedAgent.start(Map.of("/cluster", cluster.replace("conditions", "x")))) {
-      assertThat(Invoked.run("list", "--url", older.url()).out())
-          .endsWith(" db1: no commit\n no failover\n");
-    }
   }
 
   @Test

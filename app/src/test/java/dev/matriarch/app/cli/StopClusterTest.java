@@ -14,7 +14,7 @@ class StopClusterTest {
       delimiter = '|',
       textBlock =
           """
-          stop-cluster  | leader  | "config_version": 4                         | db2 runs Patroni or an older version
+          stop-cluster  | leader  | "timeline": 1                               | db2 runs Patroni
           stop-cluster  | leader  | "config_version": 5, "procedure": "upgrade" | db2 is running `matriarch upgrade`
           stop-cluster  | replica | "config_version": 5                         | it has no leader
           start-cluster | leader  | "config_version": 5                         | the cluster is not stopped

@@ -2,6 +2,7 @@ package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.RebuildWait;
+import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.LivenessFailure;
 import dev.matriarch.simulator.basis.Violation;
@@ -88,7 +89,10 @@ final class RewindDrill {
     }
     if (others != Others.SLOW && sufficesAsStandby(former) && dice.hits(0.3)) {
       var before = world.commits.count();
-      await("commits do not resume after a rewind", () -> world.commits.count() > before);
+      await(
+          "commits do not resume after a rewind",
+          stalledStandbyKeptUs() + WITHIN_US,
+          () -> world.commits.count() > before);
     }
     standbys.forEach(it -> it.stalled = false);
     behind.stream().filter(it -> !it.on).forEach(it -> it.crash(1));
@@ -115,6 +119,12 @@ final class RewindDrill {
   private boolean sufficesAsStandby(ElectionHost host) {
     return world.syncConfig.policy().orElseThrow().nodeCount() == 1
         && host.tags().syncPriority() > 0;
+  }
+
+  /** In priority mode, a chosen standby that answers has this long to catch up. */
+  private long stalledStandbyKeptUs() {
+    var policy = world.syncConfig.policy().orElseThrow();
+    return policy.mode() == SyncMode.PRIORITY ? policy.catchUpTimeout().toNanos() / 1000 : 0;
   }
 
   /** Outside strict mode, a leader gives up standbys that do not catch up. */
@@ -159,7 +169,11 @@ final class RewindDrill {
 
   /** Looks more often than {@link Recovery#await}, because a rewind can be brief. */
   private void await(String failure, BooleanSupplier condition) {
-    var boundUs = world.time.nowUs() + WITHIN_US;
+    await(failure, WITHIN_US, condition);
+  }
+
+  private void await(String failure, long withinUs, BooleanSupplier condition) {
+    var boundUs = world.time.nowUs() + withinUs;
     while (!condition.getAsBoolean()) {
       if (world.time.nowUs() >= boundUs) {
         throw new LivenessFailure(failure);

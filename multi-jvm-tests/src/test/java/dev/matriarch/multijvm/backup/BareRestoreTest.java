@@ -71,6 +71,10 @@ class BareRestoreTest {
         leader.execute("INSERT INTO t VALUES (3)");
         assertThat(leader.query("SELECT n FROM t ORDER BY n")).containsExactly("1", "2", "3");
       } finally {
+        withoutMatriarch(repository, "cat " + srv + "/restored/start.log")
+            .run()
+            .lines()
+            .forEach(System.out::println);
         withoutMatriarch(repository, "pg_ctl stop -m immediate -D " + srv + "/restored").run();
       }
     }

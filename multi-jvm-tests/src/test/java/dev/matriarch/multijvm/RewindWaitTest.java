@@ -118,7 +118,9 @@ class RewindWaitTest {
         case DEAD -> behind.start();
       }
 
-      assertThat(cluster.awaitHealthy(cluster.others(next))).isEqualTo(behind);
+      // Pekko admits no restarted agent while a member is unreachable, which awaitHealthy requires.
+      assertThat(cluster.awaitPrimary(cluster.others(next), TestCluster.TIMEOUT)).isEqualTo(behind);
+      cluster.awaitQuorum(behind, 1);
       assertThat(behind.query(ROWS)).containsExactly("100");
       assertWritesResume(cluster, behind, former);
     }

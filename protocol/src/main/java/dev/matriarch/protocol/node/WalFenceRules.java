@@ -72,7 +72,7 @@ public final class WalFenceRules {
     return view.orders()
         .incarnation()
         .map(number ->
-            new Decision.AssignDataId(number, "the data directory is new or has been replaced"));
+            new Decision.AssignDataId(number, "the data is new, replaced or rewound"));
   }
 
   private static boolean holdsData(Instance instance) {

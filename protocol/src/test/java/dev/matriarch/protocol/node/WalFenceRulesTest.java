@@ -141,7 +141,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     var view = view(standby, new LeaseView.Theirs(OTHER, record(Optional.of(OURS))), HELD);
     view.orders = new ElectionOrders(Optional.empty(), Optional.empty(), Optional.of(42L));
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(new Decision.AssignDataId(42, "the data directory is new or has been replaced"));
+        .isEqualTo(new Decision.AssignDataId(42, "the data is new, replaced or rewound"));
     view.busy = Optional.of(Operation.CLONE);
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }

@@ -51,6 +51,9 @@
 
 #define LONGEST_NAP_MS 64
 
+/* Its header, libpq/libpq.h, would require those of Kerberos and OpenSSL. */
+extern bool pq_check_connection(void);
+
 /* Begins anew after a crash. No lock is needed: each field changes in one direction, and any writer's position will do. */
 static volatile struct {
   XLogRecPtr started_with;
@@ -161,6 +164,10 @@ static void wait_for_standbys(void) {
     }
     WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, nap_ms, WAIT_EVENT());
     ResetLatch(MyLatch);
+#if PG_VERSION_NUM >= 140000
+    /* Sessions of clients that have given up would take all connections. */
+    if (MyProcPort && !pq_check_connection()) InterruptPending = ClientConnectionLost = true;
+#endif
     CHECK_FOR_INTERRUPTS();
   }
 }

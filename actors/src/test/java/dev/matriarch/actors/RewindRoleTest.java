@@ -2,19 +2,25 @@ package dev.matriarch.actors;
 
 import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.operation.RefusedRewinds;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.Rewind;
 import dev.matriarch.postgres.data.RewindLogin;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.SourceRules;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.sql.Connection;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,6 +79,32 @@ class RewindRoleTest {
     assertDone(host.postgres.createRoles());
     watch.check(host.endpoint(), host.dynamic());
     assertThat(problems.all()).isEmpty();
+  }
+
+  @Test
+  void theSuperuserReadsFromALeaderWhoseConnectionsAreAllTaken() throws Exception {
+    assertDone(host.postgres.createRoles());
+    var leader = new Upstream(host.name(), host.endpoint(), RestoreLimit.NONE, true);
+    var rewinder = leader.reader(host.agent, host.dynamic());
+    assertThat(rewinder.username()).isEqualTo("rewinder");
+
+    var taken = new ArrayList<Connection>();
+    try {
+      var server = PgConnection.to(host.endpoint(), rewinder);
+      assertThatThrownBy(
+              () -> {
+                while (true) {
+                  taken.add(server.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT));
+                }
+              })
+          .hasFieldOrPropertyWithValue("SQLState", "53300");
+
+      PgConnection.to(host.endpoint(), leader.reader(host.agent, host.dynamic())).checkLogin();
+    } finally {
+      for (var connection : taken) {
+        connection.close();
+      }
+    }
   }
 
   @Test

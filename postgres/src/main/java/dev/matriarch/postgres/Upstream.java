@@ -2,6 +2,8 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
@@ -9,6 +11,7 @@ import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.sql.SQLException;
 import java.util.Optional;
 
 /**
@@ -46,6 +49,23 @@ public record Upstream(
 
   public EffectiveLogins logins(AgentSettings own, DynamicSettings dynamic) {
     return source.isPresent() ? EffectiveLogins.configured(own) : EffectiveLogins.of(own, dynamic);
+  }
+
+  /**
+   * The role that reads its files: the rewind role, or the superuser while only reserved
+   * connections are left. The sessions that take all others may be waiting for this very standby.
+   * Blocks.
+   */
+  public Credentials reader(AgentSettings own, DynamicSettings dynamic) {
+    var role = logins(own, dynamic).rewind();
+    try {
+      PgConnection.to(postgres, role).checkLogin();
+      return role;
+    } catch (SQLException e) {
+      return PgConnection.isFull(e) && source.isEmpty()
+          ? EffectiveLogins.superuser(own, dynamic)
+          : role;
+    }
   }
 
   /** Empty if the member has not reported its address. */

@@ -2,7 +2,6 @@ package dev.matriarch.postgres;
 
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -171,14 +170,32 @@ class UnconfirmedCommitTest {
   }
 
   @Test
+  void aWaitingStatementEndsWhenItsClientIsGone() throws Exception {
+    primary.execute(LOCAL + "INSERT INTO t VALUES (1)");
+    restart();
+    var client = new Client(primary).start(COUNT).await(HELD);
+
+    client.connection.abort(Runnable::run);
+    // Version 13 cannot look at the socket, and needs the cancel request of a query timeout.
+    if (major.equals("13")) {
+      primary.execute("SELECT pg_cancel_backend(%d)".formatted(client.pid));
+    }
+
+    var sessions = "SELECT count(*) FROM pg_stat_activity WHERE pid = " + client.pid;
+    TestHost.eventually("the end of the session", () -> primary.answers(sessions, "0"));
+  }
+
+  @Test
   void aLoginTriggerDoesNotWait() throws Exception {
-    assumeTrue(Integer.parseInt(major) >= 17, "needs login triggers");
-    primary.execute(
-        LOCAL
-            + """
-            CREATE FUNCTION look() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM t; END';
-            CREATE EVENT TRIGGER look ON login EXECUTE FUNCTION look()
-            """);
+    // Older versions have no login triggers.
+    if (Integer.parseInt(major) >= 17) {
+      primary.execute(
+          LOCAL
+              + """
+              CREATE FUNCTION look() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM t; END';
+              CREATE EVENT TRIGGER look ON login EXECUTE FUNCTION look()
+              """);
+    }
     restart();
 
     new Client(primary).start(COUNT).await(HELD);

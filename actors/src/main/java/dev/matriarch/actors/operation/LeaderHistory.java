@@ -23,7 +23,9 @@ record LeaderHistory(int timeline, TimelineHistory history, RemovedWal.Retained 
     return new LeaderHistory(
         node.timeline(),
         server.timelineHistory(node.timeline()).orElse(TimelineHistory.EMPTY),
-        new RemovedWal(host.local(), PgConnection.to(leader.postgres(), logins.rewind()))
+        new RemovedWal(
+                host.local(),
+                PgConnection.to(leader.postgres(), leader.reader(host.agent(), node.dynamic())))
             .retained());
   }
 

@@ -120,7 +120,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                 Optional.empty(),
                 archive(tools, dynamic),
                 recovery(tools));
-        var role = new LibpqLogin(host).unlocked(leader.logins(host.agent(), dynamic).rewind());
+        var role = new LibpqLogin(host).unlocked(leader.reader(host.agent(), dynamic));
         var source =
             new Rewind.Source(
                 leader.postgres(), role, timeline, dynamic.standbyCluster().isPresent());

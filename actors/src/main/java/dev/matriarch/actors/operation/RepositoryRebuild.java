@@ -167,7 +167,7 @@ final class RepositoryRebuild {
 
   private Optional<OperationResult> restore(
       Tools tools, NodeState node, Upstream leader, boolean isPartial) {
-    var role = leader.logins(host.agent(), node.dynamic()).rewind();
+    var role = leader.reader(host.agent(), node.dynamic());
     var destination =
         new RestoreDestination.Empty(host, PgConnection.to(leader.postgres(), role), isPartial);
     var restore =

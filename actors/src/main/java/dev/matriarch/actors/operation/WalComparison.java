@@ -182,7 +182,7 @@ record WalComparison(PostgresHost host) {
   }
 
   private RemovedWal removed(Upstream leader, NodeState node) {
-    var role = leader.logins(host.agent(), node.dynamic()).rewind();
+    var role = leader.reader(host.agent(), node.dynamic());
     return new RemovedWal(host.local(), PgConnection.to(leader.postgres(), role));
   }
 

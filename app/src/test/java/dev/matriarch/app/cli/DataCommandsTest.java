@@ -122,7 +122,6 @@ final class DataCommandsTest {
     "accept-data other db1 --force, 1, does not exist in cluster main",
     "accept-data main --force, 1, specify at least one member",
     "restore --replace-data --abort, 2, can be combined",
-    
     "restore --to latest --dump, 2, --dump requires --database",
     "restore --to latest --database a --force, 2, require --to and --dump",
     "restore --dump --table t, 2, require --to and --dump",

@@ -184,6 +184,11 @@ public record PgConnection(
     return String.valueOf(failure.getSQLState()).matches("28...|42501|08004");
   }
 
+  /** Whether the server has no connection left for the role. */
+  public static boolean isFull(SQLException failure) {
+    return "53300".equals(failure.getSQLState());
+  }
+
   /** Logs in once. A rejected password is thrown even if the socket then admits the agent. */
   public void checkLogin() throws SQLException {
     BY_SOCKET.remove(this);

@@ -241,7 +241,7 @@ public record Rewind(
                       .formatted(source.server(), timeline, source.timeline())));
     } catch (SQLException e) {
       return Optional.of(
-          PgConnection.isRefusal(e)
+          PgConnection.isRefusal(e) || PgConnection.isFull(e)
               ? new Result.Refused(RewindLogin.describe(source.server(), e))
               : new Result.TryAgain(
                   "could not run a checkpoint on %s: %s"

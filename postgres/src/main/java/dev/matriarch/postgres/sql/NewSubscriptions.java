@@ -103,7 +103,8 @@ public final class NewSubscriptions {
       connection.setAutoCommit(false);
       Sql.execute(
           connection,
-          "ALTER SUBSCRIPTION %s SET (synchronous_commit = on)".formatted(subscription.name()));
+          "SET LOCAL synchronous_commit = local; ALTER SUBSCRIPTION %s SET (synchronous_commit = on)"
+              .formatted(subscription.name()));
       remember(connection, Stream.concat(seen.stream(), Stream.of(subscription.oid())).toList());
       connection.commit();
     }

@@ -100,7 +100,7 @@ public final class UnreplicatedWork {
   /** A table keeps its pages when its rows are deleted. One that is locked is given up quickly. */
   private static boolean mayHaveRows(Connection connection, String table) {
     try {
-      Sql.execute(connection, "SET lock_timeout = '50ms'");
+      Sql.execute(connection, "SET lock_timeout = '50ms'; SET synchronous_commit = local");
       return Sql.value(connection, "SELECT 1 FROM ONLY %s LIMIT 1".formatted(table)).isPresent();
     } catch (SQLException _) {
       return true;

@@ -180,6 +180,8 @@ class RewindTest {
     assertThat(rewind(a, BIN, false, b, 4))
         .isInstanceOfSatisfying(
             Result.TryAgain.class, it -> assertThat(it.why()).contains("timeline 3, expected 4"));
+    b.execute("ALTER ROLE rewinder CONNECTION LIMIT 0");
+    assertThat(rewind(a, BIN, false, b, 3)).isInstanceOf(Result.Refused.class);
     b.execute("ALTER ROLE rewinder NOLOGIN");
     assertThat(rewind(a, BIN, false, b, 3)).isInstanceOf(Result.Refused.class);
     b.kill();

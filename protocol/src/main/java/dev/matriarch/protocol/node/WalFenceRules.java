@@ -71,8 +71,7 @@ public final class WalFenceRules {
     }
     return view.orders()
         .incarnation()
-        .map(number ->
-            new Decision.AssignDataId(number, "the data is new, replaced or rewound"));
+        .map(number -> new Decision.AssignDataId(number, "the data is new, replaced or rewound"));
   }
 
   private static boolean holdsData(Instance instance) {

@@ -116,7 +116,10 @@ public final class OutageRules {
     var node = turn.node();
     var holders = node.syncSet().flatMap(it -> ofHolders(node, it, data));
     if (holders.isEmpty() && node.syncPolicy(node.self()).keepsStandby(node.syncSet())) {
-      abort(turn, "no standby that may be synchronous has linked its data");
+      abort(
+          turn,
+          "no standby that may be synchronous has linked its data. To upgrade without one, set"
+              + " synchronous_mode_strict to false");
       return false;
     }
     set(turn, outage.get().in(Outage.Stage.PROPOSED, outage.get().until()));

@@ -57,10 +57,8 @@ class BareRestoreTest {
       cluster.nodes().forEach(JvmNode::crash);
 
       try {
-        for (var command : documentedCommands()) {
-          var here = command.replace("=/backup ", "=" + backups + " ").replace("/srv/", srv + "/");
-          withoutMatriarch(repository, here).require();
-        }
+        var commands = documentedCommands().replace("=/backup ", "=" + backups + " ");
+        withoutMatriarch(repository, commands.replace("/srv/", srv + "/")).require();
         cluster.await(
             "the end of recovery",
             TestCluster.TIMEOUT,
@@ -71,30 +69,27 @@ class BareRestoreTest {
         leader.execute("INSERT INTO t VALUES (3)");
         assertThat(leader.query("SELECT n FROM t ORDER BY n")).containsExactly("1", "2", "3");
       } finally {
-        withoutMatriarch(repository, "cat " + srv + "/restored/start.log")
-            .run()
-            .lines()
-            .forEach(System.out::println);
+        System.out.print(withoutMatriarch(repository, "cat " + srv + "/restored/start.log").run());
         withoutMatriarch(repository, "pg_ctl stop -m immediate -D " + srv + "/restored").run();
       }
     }
   }
 
-  private static List<String> documentedCommands() {
+  private static String documentedCommands() {
     var section =
         UncheckedFiles.read(MANUAL).replaceFirst("(?s).*## Restoring without Matriarch", "");
-    return section.replaceFirst("(?s).*?```sh\n(.*?)```.*", "$1").lines().toList();
+    return section.replaceFirst("(?s).*?```sh\n(.*?)```.*", "$1");
   }
 
   /** Runs a command in a mount namespace that hides the installation and the members' files. */
   private static Launch withoutMatriarch(Repository repository, String command) throws IOException {
     var home = Distribution.program().resolve("../..").normalize();
     var hidden = new ArrayList<>(List.of(home.resolve("libexec/commit-guard").toRealPath(), home));
-    repository.cluster().nodes().forEach(it -> hidden.addAll(List.of(it.dataDir(), it.stateDir())));
+    repository.cluster().nodes().forEach(it -> hidden.add(it.folder()));
     var script = new StringBuilder();
     hidden.forEach(it -> script.append("mount -t tmpfs none '%s'\n".formatted(it)));
-    script.append("exec setpriv --reuid=postgres --regid=postgres --init-groups ").append(command);
-    return new Launch(List.of("unshare", "--mount", "sh", "-ec", script.toString()))
+    script.append("exec setpriv --reuid=postgres --regid=postgres --init-groups sh -ec \"$0\"");
+    return new Launch(List.of("unshare", "--mount", "sh", "-ec", script.toString(), command))
         .from(repository.cluster().folder())
         .with(Map.of("PATH", path(repository)));
   }

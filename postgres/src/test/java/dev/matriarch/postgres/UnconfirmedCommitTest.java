@@ -409,8 +409,10 @@ class UnconfirmedCommitTest {
     void crash() throws Exception {
       var checkpointer = host.process("checkpointer");
       TestHost.signal("KILL", pid);
-      var isNew = "SELECT pid <> %d FROM pg_stat_activity WHERE backend_type = 'checkpointer'";
-      TestHost.eventually("a restart", () -> host.answers(isNew.formatted(checkpointer), "t"));
+      var isNew =
+          "SELECT pid <> %d FROM pg_stat_activity WHERE backend_type = 'checkpointer'"
+              .formatted(checkpointer);
+      TestHost.eventually("a restart", () -> host.answers(isNew, "t"));
     }
 
     Client await(String condition) throws Exception {

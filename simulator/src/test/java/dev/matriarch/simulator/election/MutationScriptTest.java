@@ -58,6 +58,8 @@ class MutationScriptTest {
           cluster.perform("synchronise 2 of %s %s".formatted(leader.id, lagging.id));
           cluster.pass(2_000_000);
           cluster.perform("crash " + leader.id);
+          // Otherwise the voters would remember what was confirmed.
+          cluster.others(leader).forEach(it -> it.restartAgent(1_000));
         });
   }
 

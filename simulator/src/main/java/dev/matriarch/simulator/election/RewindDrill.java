@@ -87,12 +87,9 @@ final class RewindDrill {
     if (dice.hits(0.5)) {
       pass(dice.between(0, REWIND_MAX_US));
     }
-    if (others != Others.SLOW && sufficesAsStandby(former) && dice.hits(0.3)) {
+    if (others != Others.SLOW && sufficesAsStandby(former) && dice.hits(0.3) && !mayWaitFor(behind)) {
       var before = world.commits.count();
-      await(
-          "commits do not resume after a rewind",
-          stalledStandbyKeptUs() + WITHIN_US,
-          () -> world.commits.count() > before);
+      await("commits do not resume after a rewind", () -> world.commits.count() > before);
     }
     standbys.forEach(it -> it.stalled = false);
     behind.stream().filter(it -> !it.on).forEach(it -> it.crash(1));
@@ -121,10 +118,10 @@ final class RewindDrill {
         && host.tags().syncPriority() > 0;
   }
 
-  /** In priority mode, a chosen standby that answers has this long to catch up. */
-  private long stalledStandbyKeptUs() {
-    var policy = world.syncConfig.policy().orElseThrow();
-    return policy.mode() == SyncMode.PRIORITY ? policy.catchUpTimeout().toNanos() / 1000 : 0;
+  /** In priority mode, commits wait for a chosen standby as long as it answers. */
+  private boolean mayWaitFor(List<ElectionHost> behind) {
+    return world.syncConfig.policy().orElseThrow().mode() == SyncMode.PRIORITY
+        && behind.stream().anyMatch(it -> it.on);
   }
 
   /** Outside strict mode, a leader gives up standbys that do not catch up. */
@@ -169,11 +166,7 @@ final class RewindDrill {
 
   /** Looks more often than {@link Recovery#await}, because a rewind can be brief. */
   private void await(String failure, BooleanSupplier condition) {
-    await(failure, WITHIN_US, condition);
-  }
-
-  private void await(String failure, long withinUs, BooleanSupplier condition) {
-    var boundUs = world.time.nowUs() + withinUs;
+    var boundUs = world.time.nowUs() + WITHIN_US;
     while (!condition.getAsBoolean()) {
       if (world.time.nowUs() >= boundUs) {
         throw new LivenessFailure(failure);

@@ -90,11 +90,14 @@ final class SnapshotDrill {
     world.hosts().forEach(it -> it.stalled = it != standby && !holder.equals(Optional.of(it)));
     pass(STREAMED_AFTER_US);
     leader.postgres.write(100);
+    // No voter can know of later commits, which the promise therefore excludes.
+    leader.hasIdleClients = true;
     pass(STREAMED_AFTER_US + REMEMBERED_AFTER_US);
 
     world.faults.note(standby, "is reverted to a snapshot");
     snapshot.restore(dice.between(5_000, 500_000));
     standby.stalled = true;
+    leader.hasIdleClients = false;
     pass(dice.between(0, 600_000) + (holder.isPresent() ? STREAMED_AFTER_US : 0));
     lose(leader);
     world.hosts().forEach(it -> it.stalled = false);

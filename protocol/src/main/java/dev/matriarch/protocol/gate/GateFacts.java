@@ -56,6 +56,7 @@ public record GateFacts(
    * @param proposed a change of the record's set whose outcome is not known yet
    * @param proven the standbys whose WAL is known not to have diverged from this timeline
    * @param strict the operator requires that no commit is acknowledged without a standby
+   * @param keepsStandby strict mode lasts only as long as the set has a standby, which it has now
    * @param mayEnd the operator has turned synchronous mode off, or has demoted the cluster and the
    *     set has all of its WAL
    */
@@ -66,6 +67,7 @@ public record GateFacts(
       Optional<Intent.RecordSet> proposed,
       Set<Incarnation> proven,
       boolean strict,
+      boolean keepsStandby,
       boolean mayEnd) {}
 
   Optional<SyncSet> syncSet() {

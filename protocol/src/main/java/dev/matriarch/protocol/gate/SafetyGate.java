@@ -164,6 +164,9 @@ public record SafetyGate(Set<GateRule> rules) {
     if (set.isEmpty()) {
       return commits.mayEnd();
     }
+    if (commits.keepsStandby() && set.get().copies() == 1) {
+      return false;
+    }
     if (commits.proposed().isPresent()
         || commits.requested().isEmpty()
         || commits.inUse().isEmpty()) {

@@ -82,6 +82,7 @@ final class GateView {
         node.sync().proposal().map(it -> new Intent.RecordSet(it.set())),
         node.sync().proofs().proven(),
         policy.requiresStandby(node.record()),
+        policy.under(node.record()).keepsStandby(node.syncSet()),
         policy.mode() == SyncMode.OFF || DemotionRules.isComplete(node, instance));
   }
 }

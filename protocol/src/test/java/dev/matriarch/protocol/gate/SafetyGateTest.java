@@ -42,6 +42,7 @@ class SafetyGateTest {
   private Optional<Intent.RecordSet> proposed = Optional.empty();
   private Set<Incarnation> proven = twoOf(B, C).orElseThrow().members();
   private boolean strict;
+  private boolean keepsStandby;
   private boolean mayEnd;
 
   @Test
@@ -193,6 +194,14 @@ class SafetyGateTest {
   }
 
   @Test
+  void aSetThatKeepsItsStandbyDoesNotBecomeTheLeaderAlone() {
+    var alone = new Intent.RecordSet(Optional.of(new SyncSet(Set.of(new Incarnation(A, 1)), 1)));
+    assertThat(refusal(alone)).isEmpty();
+    keepsStandby = true;
+    assertThat(refusal(alone)).contains(GateRule.SET);
+  }
+
+  @Test
   void theRequestedSettingMayAlwaysBeAppliedAgain() {
     requested = waitingFor(A, C);
     proven = Set.of();
@@ -248,7 +257,14 @@ class SafetyGateTest {
             upgradeChosen);
     var commits =
         new GateFacts.Commits(
-            Optional.of(requested), inUse, replicated, proposed, proven, strict, mayEnd);
+            Optional.of(requested),
+            inUse,
+            replicated,
+            proposed,
+            proven,
+            strict,
+            keepsStandby,
+            mayEnd);
     return SafetyGate.COMPLETE.refusal(intent, new GateFacts(A, record, lease, data, commits));
   }
 

@@ -87,7 +87,10 @@ final class RewindDrill {
     if (dice.hits(0.5)) {
       pass(dice.between(0, REWIND_MAX_US));
     }
-    if (others != Others.SLOW && sufficesAsStandby(former) && dice.hits(0.3) && !mayWaitFor(behind)) {
+    if (others != Others.SLOW
+        && sufficesAsStandby(former)
+        && dice.hits(0.3)
+        && !mayWaitFor(behind)) {
       var before = world.commits.count();
       await("commits do not resume after a rewind", () -> world.commits.count() > before);
     }

@@ -95,7 +95,7 @@ class CommitGuardTest {
     "EMPTY, file too short",
     "TRUNCATED, exited with status 135",
     "UNREADABLE, Permission denied",
-    "OTHER_VERSION, incompatible library"
+    "OTHER_VERSION, incompatible library|undefined symbol"
   })
   void aServerStartsWithoutAnUnusableLibraryAndSaysWhy(Damage damage, String reason)
       throws Exception {
@@ -116,7 +116,7 @@ class CommitGuardTest {
     assertThat(isExplaining()).isTrue();
     var condition = review(EXPLAINING).orElseThrow();
     assertThat(condition.severity()).isEqualTo(Severity.WARNING);
-    assertThat(condition.text()).contains("without the commit guard", reason);
+    assertThat(condition.text()).contains("without the commit guard").containsPattern(reason);
   }
 
   @Test

@@ -188,7 +188,8 @@ public final class SyncScene implements AutoCloseable {
         () ->
             primary.answers(
                 "SELECT count(*) FROM pg_stat_activity"
-                    + " WHERE wait_event = 'SyncRep' AND application_name = '%s'".formatted(CLIENT),
+                    + " WHERE wait_event IN ('SyncRep', 'Extension', 'CommitGuard')"
+                    + " AND application_name = '%s'".formatted(CLIENT),
                 "1"));
   }
 

@@ -34,10 +34,12 @@ final class Lint {
     try (var modules =
         Files.newDirectoryStream(Path.of(""), it -> Files.exists(it.resolve("pom.xml")))) {
       for (var module : modules) {
-        var libraries = Files.readString(module.resolve("target/classpath"));
-        units.add(new Unit(libraries, files(module.resolve("src/main"))));
-        units.add(
-            new Unit(module + "/target/classes:" + libraries, files(module.resolve("src/test"))));
+        // The module's own classes include the generated builders, which are not linted.
+        var classPath =
+            "%1$s/target/classes:%1$s/target/test-classes:".formatted(module)
+                + Files.readString(module.resolve("target/classpath"));
+        units.add(new Unit(classPath, files(module.resolve("src/main"))));
+        units.add(new Unit(classPath, files(module.resolve("src/test"))));
       }
     }
     units.removeIf(it -> it.files().isEmpty());

@@ -39,7 +39,7 @@ build_anew() {
     programs) goals=(-Dmaven.test.skip=true package) ;;
     tests) goals=(-DskipTests package dependency:build-classpath -Dmdep.outputFile=target/classpath) ;;
   esac
-  rm -rf -- "$build_root"/target/built "$build_root"/*/target/{classes,test-classes}
+  rm -rf -- "$build_root"/target/built "$build_root"/*/target/{classes,test-classes,generated-*sources}
   build_maven -T 2 -Dexec.skip "${@:2}" "${goals[@]}"
 }
 

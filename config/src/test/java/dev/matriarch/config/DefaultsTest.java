@@ -101,7 +101,7 @@ class DefaultsTest {
 
     assertThat(reading.warnings()).isEmpty();
     assertThat(reading.unused()).isEmpty();
-    assertThat(reading.settings()).isEqualTo(new DynamicSettings.Builder().build());
+    assertThat(reading.settings()).isEqualTo(DynamicSettings.builder().build());
   }
 
   @Test

@@ -53,6 +53,7 @@ class UnreadSettingsTest {
   }
 
   private static boolean onlyCopies(JavaClass type) {
-    return type.getName().startsWith(ReloadedSettings.class.getName());
+    return type.getName().startsWith(ReloadedSettings.class.getName())
+        || type.getName().matches(".*Builder(\\$.*)?");
   }
 }

@@ -310,7 +310,7 @@ public final class Views {
   }
 
   private static DynamicSettings settings(boolean pause, Set<NodeId> maintenance, boolean backsUp) {
-    return new DynamicSettings.Builder()
+    return DynamicSettings.builder()
         .pause(pause)
         .maintenance(maintenance)
         .backup(

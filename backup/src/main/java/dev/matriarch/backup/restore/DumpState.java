@@ -2,6 +2,7 @@ package dev.matriarch.backup.restore;
 
 import dev.matriarch.protocol.response.DumpReport;
 import dev.matriarch.protocol.restore.RestorePlan;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 
@@ -11,6 +12,7 @@ import java.util.Optional;
  *
  * @param startedAt in epoch milliseconds
  */
+@RecordBuilder
 record DumpState(
     RestorePlan plan,
     long startedAt,
@@ -19,7 +21,8 @@ record DumpState(
     List<String> tables,
     Optional<String> lastCommit,
     Optional<String> error,
-    Optional<DumpReport.Result> result) {
+    Optional<DumpReport.Result> result)
+    implements DumpStateBuilder.With {
 
   enum Step {
     RUNNING,
@@ -51,7 +54,7 @@ record DumpState(
   }
 
   DumpState restored(Optional<String> commit) {
-    return new DumpState(plan, startedAt, step, database, tables, commit, error, result);
+    return withLastCommit(commit);
   }
 
   DumpState of(String otherDatabase, List<String> otherTables) {
@@ -59,11 +62,10 @@ record DumpState(
   }
 
   DumpState dumped(DumpReport.Result files) {
-    return new DumpState(
-        plan, startedAt, step, database, tables, lastCommit, error, Optional.of(files));
+    return withResult(Optional.of(files));
   }
 
   DumpState at(Step next, Optional<String> reason) {
-    return new DumpState(plan, startedAt, next, database, tables, lastCommit, reason, result);
+    return with().step(next).error(reason).build();
   }
 }

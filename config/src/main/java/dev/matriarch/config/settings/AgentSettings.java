@@ -3,6 +3,7 @@ package dev.matriarch.config.settings;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.stream.Collectors;
  * @param bootstrap used once, by the member that creates the cluster
  * @param unused the paths of ignored keys, each with the reason
  */
+@RecordBuilder
 public record AgentSettings(
     NodeId name,
     String scope,
@@ -34,7 +36,8 @@ public record AgentSettings(
     PgBouncerSettings pgBouncer,
     List<String> virtualIps,
     LogSettings log,
-    Map<String, String> unused) {
+    Map<String, String> unused)
+    implements AgentSettingsBuilder.With {
 
   /**
    * These settings during or after {@code leave-etcd}.
@@ -56,64 +59,26 @@ public record AgentSettings(
       SortedMap<NodeId, Endpoint> members,
       SortedMap<NodeId, Endpoint> written,
       Optional<EtcdSettings> etcd) {
-    return new AgentSettings(
-        name,
-        scope,
-        new ClusterSettings(
-            cluster.listen(),
-            cluster.connectAddress(),
-            members,
-            written,
-            cluster.dataDir(),
-            cluster.tls(),
-            cluster.trustedNetwork()),
-        etcd,
-        restApi,
-        postgresql,
-        bootstrap,
-        scripts,
-        tags,
-        watchdog,
-        pgBouncer,
-        virtualIps,
-        log,
-        unused);
+    return with()
+        .cluster(
+            new ClusterSettings(
+                cluster.listen(),
+                cluster.connectAddress(),
+                members,
+                written,
+                cluster.dataDir(),
+                cluster.tls(),
+                cluster.trustedNetwork()))
+        .store(etcd)
+        .build();
   }
 
   public AgentSettings with(RestApiSettings otherApi, Optional<PostgresSettings> otherServer) {
-    return new AgentSettings(
-        name,
-        scope,
-        cluster,
-        store,
-        otherApi,
-        otherServer,
-        bootstrap,
-        scripts,
-        tags,
-        watchdog,
-        pgBouncer,
-        virtualIps,
-        log,
-        unused);
+    return with().restApi(otherApi).postgresql(otherServer).build();
   }
 
   public AgentSettings with(BootstrapSettings other) {
-    return new AgentSettings(
-        name,
-        scope,
-        cluster,
-        store,
-        restApi,
-        postgresql,
-        other,
-        scripts,
-        tags,
-        watchdog,
-        pgBouncer,
-        virtualIps,
-        log,
-        unused);
+    return withBootstrap(other);
   }
 
   /** The hosts of the other members. */

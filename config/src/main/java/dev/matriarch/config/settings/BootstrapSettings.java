@@ -1,5 +1,6 @@
 package dev.matriarch.config.settings;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,13 +13,11 @@ import java.util.Optional;
  * @param pgHba lines of {@code pg_hba.conf}, used when {@code postgresql.pg_hba} has none
  * @param systemIdentifier of the only data that may found the cluster
  */
+@RecordBuilder
 public record BootstrapSettings(
     Map<String, Object> dcs,
     List<String> initdb,
     List<String> pgHba,
     BootstrapMethod method,
-    Optional<String> systemIdentifier) {
-  public BootstrapSettings withDcs(Map<String, Object> other) {
-    return new BootstrapSettings(other, initdb, pgHba, method, systemIdentifier);
-  }
-}
+    Optional<String> systemIdentifier)
+    implements BootstrapSettingsBuilder.With {}

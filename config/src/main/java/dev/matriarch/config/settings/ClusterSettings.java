@@ -2,6 +2,7 @@ package dev.matriarch.config.settings;
 
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -53,7 +54,9 @@ public record ClusterSettings(
    * @param names each member's certificate must have one of them, where {@code *.example.com}
    *     matches a whole domain; empty to accept any certificate from the CAs
    */
-  public record Tls(Path certFile, Path keyFile, Path caFile, List<String> names) {
+  @RecordBuilder
+  public record Tls(Path certFile, Path keyFile, Path caFile, List<String> names)
+      implements ClusterSettingsTlsBuilder.With {
     public Tls {
       names = List.copyOf(names);
     }
@@ -62,10 +65,7 @@ public record ClusterSettings(
     public Tls admitting(Collection<Endpoint> members) {
       return names.isEmpty()
           ? this
-          : new Tls(
-              certFile,
-              keyFile,
-              caFile,
+          : withNames(
               Stream.concat(names.stream(), members.stream().map(Endpoint::host))
                   .distinct()
                   .toList());

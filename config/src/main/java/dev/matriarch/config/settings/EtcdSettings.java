@@ -1,5 +1,6 @@
 package dev.matriarch.config.settings;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.function.UnaryOperator;
  * @param caFile the CAs of etcd's certificates; absent for Java's default trust store
  * @param certificate the client certificate, if any
  */
+@RecordBuilder
 public record EtcdSettings(
     String prefix,
     List<URI> members,
@@ -26,7 +28,8 @@ public record EtcdSettings(
     boolean throughProxies,
     Optional<Login> login,
     Optional<Path> caFile,
-    Optional<Certificate> certificate) {
+    Optional<Certificate> certificate)
+    implements EtcdSettingsBuilder.With {
 
   public EtcdSettings {
     members = List.copyOf(members);
@@ -34,15 +37,12 @@ public record EtcdSettings(
 
   /** These settings with other paths for the TLS files. */
   public EtcdSettings withFiles(UnaryOperator<Path> place) {
-    return new EtcdSettings(
-        prefix,
-        members,
-        domain,
-        throughProxies,
-        login,
-        caFile.map(place),
-        certificate.map(
-            it -> new Certificate(place.apply(it.certFile()), place.apply(it.keyFile()))));
+    return with()
+        .caFile(caFile.map(place))
+        .certificate(
+            certificate.map(
+                it -> new Certificate(place.apply(it.certFile()), place.apply(it.keyFile()))))
+        .build();
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.matriarch.config.settings;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.password.LookupLogins;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -127,11 +128,13 @@ public record PostgresSettings(
    * @param tls libpq options such as {@code sslmode} and {@code sslcert}
    * @param fallbacks other passwords that a server may have because of a rotation
    */
+  @RecordBuilder
   public record Credentials(
       String username,
       Optional<String> password,
       SortedMap<String, String> tls,
-      List<String> fallbacks) {
+      List<String> fallbacks)
+      implements PostgresSettingsCredentialsBuilder.With {
     public Credentials {
       tls = Collections.unmodifiableSortedMap(new TreeMap<>(tls));
     }
@@ -142,10 +145,6 @@ public record PostgresSettings(
 
     public Credentials(String username, Optional<String> password) {
       this(username, password, new TreeMap<>());
-    }
-
-    public Credentials withTls(SortedMap<String, String> other) {
-      return new Credentials(username, password, other, fallbacks);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.matriarch.config.settings;
 
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
  * @param definedMethods all methods by name, including unlisted ones, which {@code standby_cluster}
  *     may use
  */
+@RecordBuilder
 public record ScriptSettings(
     Map<Hook, List<String>> callbacks,
     Optional<List<String>> prePromote,
@@ -27,7 +29,8 @@ public record ScriptSettings(
     Optional<List<String>> postBootstrap,
     List<ReplicaMethod> replicaMethods,
     Map<String, ReplicaMethod> definedMethods,
-    OnEvent onEvent) {
+    OnEvent onEvent)
+    implements ScriptSettingsBuilder.With {
 
   /** The section {@code events}. The dynamic configuration has no counterpart. */
   public record OnEvent(Optional<List<String>> command, Duration timeout) {
@@ -75,13 +78,10 @@ public record ScriptSettings(
     for (var hook : Hook.values()) {
       Optional.ofNullable(theirs.get(hook.text())).ifPresent(it -> hooks.put(hook, it));
     }
-    return new ScriptSettings(
-        callbacks.isEmpty() ? hooks : callbacks,
-        prePromote.or(() -> Optional.ofNullable(theirs.get("pre_promote"))),
-        beforeStop.or(() -> Optional.ofNullable(theirs.get("before_stop"))),
-        postBootstrap,
-        replicaMethods,
-        definedMethods,
-        onEvent);
+    return with()
+        .callbacks(callbacks.isEmpty() ? hooks : callbacks)
+        .prePromote(prePromote.or(() -> Optional.ofNullable(theirs.get("pre_promote"))))
+        .beforeStop(beforeStop.or(() -> Optional.ofNullable(theirs.get("before_stop"))))
+        .build();
   }
 }

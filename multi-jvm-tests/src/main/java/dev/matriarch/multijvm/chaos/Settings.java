@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.fault.schedule.Schedule;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.stream.IntStream;
  * @param set overrides of the dynamic configuration, with {@code postgresql.parameters.NAME} for
  *     PostgreSQL
  */
+@RecordBuilder
 public record Settings(
     long seed,
     Mode mode,
@@ -33,7 +35,8 @@ public record Settings(
     int rounds,
     int overlap,
     List<FaultKind> kinds,
-    SortedMap<String, String> set) {
+    SortedMap<String, String> set)
+    implements SettingsBuilder.With {
   private static final String STRICT = "synchronous_mode_strict";
 
   public Settings {
@@ -57,7 +60,7 @@ public record Settings(
 
   /** The same with only these kinds. */
   Settings only(List<FaultKind> kinds) {
-    return new Settings(seed, mode, members, time, first, rounds, overlap, kinds, set);
+    return withKinds(kinds);
   }
 
   /** The same, as strict as a new cluster is by default, unless {@link #set} says otherwise. */
@@ -67,7 +70,7 @@ public record Settings(
     if (members.data() >= 3) {
       changed.putIfAbsent(STRICT, ClusterSettings.shipped(STRICT));
     }
-    return new Settings(seed, mode, members, time, first, rounds, overlap, kinds, changed);
+    return withSet(changed);
   }
 
   /** Whether a leader that loses its standbys continues without them. */
@@ -98,7 +101,7 @@ public record Settings(
 
   /** The same with at most this many rounds, from number {@code first}. */
   Settings withRounds(int first, int rounds) {
-    return new Settings(seed, mode, members, time, first, rounds, overlap, kinds, set);
+    return with().first(first).rounds(rounds).build();
   }
 
   Schedule schedule() {

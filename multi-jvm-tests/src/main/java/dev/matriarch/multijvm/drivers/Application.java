@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.drivers;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,13 +13,10 @@ import java.util.List;
  * @param limitsAge whether it replaces its connections after {@link #CONNECTION_AGE}
  * @param followsHints whether it adds the settings that {@code dsn} names for the virtual IP
  */
+@RecordBuilder
 public record Application(
-    String name,
-    Driver driver,
-    String dsn,
-    boolean reads,
-    boolean limitsAge,
-    boolean followsHints) {
+    String name, Driver driver, String dsn, boolean reads, boolean limitsAge, boolean followsHints)
+    implements ApplicationBuilder.With {
   /** The shortest that HikariCP accepts. */
   public static final Duration CONNECTION_AGE = Duration.ofSeconds(30);
 
@@ -31,11 +29,11 @@ public record Application(
   }
 
   public Application withConnectionAge() {
-    return new Application(name, driver, dsn, reads, true, followsHints);
+    return withLimitsAge(true);
   }
 
   public Application withHintedSettings() {
-    return new Application(name, driver, dsn, reads, limitsAge, true);
+    return withFollowsHints(true);
   }
 
   List<String> command() {

@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.sweep;
 
 import dev.matriarch.multijvm.chaos.Members;
 import dev.matriarch.multijvm.cluster.Mode;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -13,6 +14,7 @@ import java.util.stream.Stream;
  * @param fillMb how much of the current WAL segment is written before the procedure
  * @param limitation allows the cluster to have no primary until the dead host returns
  */
+@RecordBuilder
 record Case(
     String name,
     Procedure procedure,
@@ -22,7 +24,8 @@ record Case(
     Load load,
     int fillMb,
     Set<Condition> conditions,
-    Optional<Limitation> limitation) {
+    Optional<Limitation> limitation)
+    implements CaseBuilder.With {
   Case {
     conditions = Set.copyOf(conditions);
   }
@@ -40,13 +43,12 @@ record Case(
   }
 
   Case limitedBy(Limitation stated) {
-    return new Case(
-        name, procedure, step, victim, mode, load, fillMb, conditions, Optional.of(stated));
+    return withLimitation(Optional.of(stated));
   }
 
   Case without(Condition condition) {
     var others = conditions.stream().filter(it -> it != condition).collect(Collectors.toSet());
-    return new Case(name, procedure, step, victim, mode, load, fillMb, others, limitation);
+    return withConditions(others);
   }
 
   boolean has(Condition condition) {

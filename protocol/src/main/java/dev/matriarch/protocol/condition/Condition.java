@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.condition;
 
 import dev.matriarch.protocol.model.NodeId;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 
 /**
@@ -13,6 +14,7 @@ import java.util.Optional;
  * @param advice what the operator should do
  * @param since in epoch seconds, when the local agent first saw it
  */
+@RecordBuilder
 public record Condition(
     String code,
     Severity severity,
@@ -20,7 +22,8 @@ public record Condition(
     String subject,
     String text,
     Optional<String> advice,
-    Optional<Long> since) {
+    Optional<Long> since)
+    implements ConditionBuilder.With {
 
   /** What stays the same while a condition lasts; its text may change. */
   public record Key(String code, Optional<NodeId> member, String subject) {}
@@ -34,29 +37,16 @@ public record Condition(
   }
 
   public Condition advise(String hint) {
-    return new Condition(code, severity, member, subject, text, Optional.of(hint), since);
+    return withAdvice(Optional.of(hint));
   }
 
   public Condition with(Severity other) {
-    return new Condition(code, other, member, subject, text, advice, since);
-  }
-
-  public Condition withSubject(String other) {
-    return new Condition(code, severity, member, other, text, advice, since);
-  }
-
-  public Condition withText(String other) {
-    return new Condition(code, severity, member, subject, other, advice, since);
-  }
-
-  public Condition withSince(Optional<Long> epochSeconds) {
-    return new Condition(code, severity, member, subject, text, advice, epochSeconds);
+    return withSeverity(other);
   }
 
   /** Makes the member the subject of the sentence. */
   public Condition about(NodeId node) {
-    return new Condition(
-        code, severity, Optional.of(node), subject, node + " " + text, advice, since);
+    return with().member(Optional.of(node)).text(node + " " + text).build();
   }
 
   /** A member may report a full sentence, so its name is only a prefix. */

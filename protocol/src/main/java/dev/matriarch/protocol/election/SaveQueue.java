@@ -6,6 +6,7 @@ import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.record.VoterState;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,13 +38,15 @@ import java.util.stream.Stream;
  * @param since when a save last began or ended
  * @param lastTook the duration of the last completed save
  */
+@RecordBuilder
 public record SaveQueue(
     Duration stallsAfter,
     VoterState durable,
     Optional<Batch> writing,
     Optional<Batch> waiting,
     Duration since,
-    Duration lastTook) {
+    Duration lastTook)
+    implements SaveQueueBuilder.With {
   public static final Duration STALLS_AFTER = Duration.ofSeconds(30);
 
   private static final Duration REPORTED_FOR = Duration.ofMinutes(10);
@@ -115,13 +118,11 @@ public record SaveQueue(
     }
     var batch = Optional.of(new Batch(voter.get(), List.copyOf(held), current));
     var next =
-        new SaveQueue(
-            stallsAfter,
-            durable,
-            isLater ? writing : batch,
-            isLater ? batch : waiting,
-            writing.isPresent() ? since : now,
-            lastTook);
+        with()
+            .writing(isLater ? writing : batch)
+            .waiting(isLater ? batch : waiting)
+            .since(writing.isPresent() ? since : now)
+            .build();
     return new Output(
         next,
         writing.isEmpty() ? voter : Optional.empty(),

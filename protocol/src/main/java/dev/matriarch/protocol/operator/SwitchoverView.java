@@ -6,6 +6,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PrimaryDuties;
 import dev.matriarch.protocol.sync.SyncMode;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,6 +29,7 @@ import java.util.SortedMap;
  * @param duties the leader's own
  * @param logicalSlots those of the leader that the cluster is to keep
  */
+@RecordBuilder
 public record SwitchoverView(
     NodeId self,
     boolean primary,
@@ -41,23 +43,11 @@ public record SwitchoverView(
     Optional<String> storeFailure,
     boolean promotes,
     PrimaryDuties duties,
-    Set<String> logicalSlots) {
+    Set<String> logicalSlots)
+    implements SwitchoverViewBuilder.With {
 
   SwitchoverView withoutLagLimit() {
-    return new SwitchoverView(
-        self,
-        primary,
-        written,
-        others,
-        confirmed,
-        sync,
-        mode,
-        Long.MAX_VALUE,
-        paused,
-        storeFailure,
-        promotes,
-        duties,
-        logicalSlots);
+    return withLagMaxBytes(Long.MAX_VALUE);
   }
 
   boolean isSynchronous(MemberStatus member) {

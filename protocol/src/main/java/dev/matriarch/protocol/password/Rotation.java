@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.password;
 
 import dev.matriarch.protocol.record.MajorityRecovery;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -16,8 +17,10 @@ import java.util.stream.Stream;
  *     still have one
  * @param known the fingerprints of this password and of all earlier ones
  */
+@RecordBuilder
 public record Rotation(
-    long serial, Phase phase, String password, List<String> former, List<Long> known) {
+    long serial, Phase phase, String password, List<String> former, List<Long> known)
+    implements RotationBuilder.With {
   private static final int FORMER_MAX = 5;
 
   /** A rotation that a lost leader has only staged yields to one that was activated. */
@@ -64,16 +67,14 @@ public record Rotation(
     if (ORDER.compare(this, other) < 0) {
       return other.merge(this);
     }
-    return new Rotation(
-        serial,
-        phase,
-        password,
-        Stream.concat(former.stream(), other.all().filter(it -> !replaces(it))).toList(),
-        Stream.concat(known.stream(), other.known.stream()).distinct().toList());
+    return with()
+        .former(Stream.concat(former.stream(), other.all().filter(it -> !replaces(it))).toList())
+        .known(Stream.concat(known.stream(), other.known.stream()).distinct().toList())
+        .build();
   }
 
   public Rotation in(Phase next) {
-    return new Rotation(serial, next, password, former, known);
+    return withPhase(next);
   }
 
   /** Whether it overrides a configured password. An unknown one is the operator's later choice. */

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.postgres;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
  * @param pendingRestart changed parameters that need a restart
  * @param walSenders the replication connections from other servers
  */
+@RecordBuilder
 public record InstanceStatus(
     String systemIdentifier,
     int serverVersion,
@@ -24,11 +26,11 @@ public record InstanceStatus(
     Role role,
     List<PendingParameter> pendingRestart,
     List<WalSender> walSenders,
-    List<ReplicationSlot> slots) {
+    List<ReplicationSlot> slots)
+    implements InstanceStatusBuilder.With {
 
   public InstanceStatus as(Role other) {
-    return new InstanceStatus(
-        systemIdentifier, serverVersion, startedAt, other, pendingRestart, walSenders, slots);
+    return withRole(other);
   }
 
   /** A copy with the logical slots of a later listing. */
@@ -37,8 +39,7 @@ public record InstanceStatus(
         Stream.concat(
             slots.stream().filter(ReplicationSlot::isPhysical),
             later.stream().filter(it -> !it.isPhysical()));
-    return new InstanceStatus(
-        systemIdentifier, serverVersion, startedAt, role, pendingRestart, walSenders, all.toList());
+    return withSlots(all.toList());
   }
 
   /** A copy in which the standby has received WAL up to {@code end}. */
@@ -66,6 +67,7 @@ public record InstanceStatus(
    * @param replayedAt commit time of the last replayed transaction
    * @param replayDelayed replay is waiting for {@code recovery_min_apply_delay}
    */
+  @RecordBuilder
   public record Standby(
       int timeline,
       Optional<Lsn> received,
@@ -75,7 +77,7 @@ public record InstanceStatus(
       UpstreamSetting upstream,
       Optional<WalReceiver> walReceiver,
       boolean replayDelayed)
-      implements Role {
+      implements Role, InstanceStatusStandbyBuilder.With {
     /** A standby without a replay delay. */
     public Standby(
         int timeline,
@@ -90,27 +92,11 @@ public record InstanceStatus(
 
     /** A copy with a newer timeline. */
     public Standby on(int newer) {
-      return new Standby(
-          newer,
-          received,
-          replayed,
-          replayedAt,
-          replayPaused,
-          upstream,
-          walReceiver,
-          replayDelayed);
+      return withTimeline(newer);
     }
 
     private Standby having(Lsn end) {
-      return new Standby(
-          timeline,
-          Optional.of(end),
-          replayed,
-          replayedAt,
-          replayPaused,
-          upstream,
-          walReceiver,
-          replayDelayed);
+      return withReceived(Optional.of(end));
     }
 
     public boolean isStreaming() {

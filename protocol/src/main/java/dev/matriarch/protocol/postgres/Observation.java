@@ -3,6 +3,7 @@ package dev.matriarch.protocol.postgres;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import dev.matriarch.protocol.record.Generation;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 
 /**
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param ahead the stored finding that this data was ahead of the leader's
  * @param kept the complete copy of WAL that a rewind has made, in whatever state the data is
  */
+@RecordBuilder
 public record Observation(
     long epoch,
     Seen seen,
@@ -25,7 +27,8 @@ public record Observation(
     Optional<Long> incarnation,
     long generation,
     Optional<String> ahead,
-    Optional<KeptWal> kept) {
+    Optional<KeptWal> kept)
+    implements ObservationBuilder.With {
 
   /** Without kept WAL. */
   public Observation(
@@ -68,13 +71,11 @@ public record Observation(
   }
 
   public Observation with(Seen other) {
-    return new Observation(
-        epoch, other, postmaster, shuttingDown, incarnation, generation, ahead, kept);
+    return withSeen(other);
   }
 
   public Observation keeping(Optional<KeptWal> wal) {
-    return new Observation(
-        epoch, seen, postmaster, shuttingDown, incarnation, generation, ahead, wal);
+    return withKept(wal);
   }
 
   /**

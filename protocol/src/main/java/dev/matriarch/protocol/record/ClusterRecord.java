@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.StandbyCluster;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
  * @param generation empty until the data is replaced for the first time
  * @param members empty until the first {@code matriarch member} command
  */
+@RecordBuilder
 public record ClusterRecord(
     long term,
     Optional<NodeId> leader,
@@ -49,7 +51,8 @@ public record ClusterRecord(
     Optional<String> systemIdentifier,
     Map<String, Object> config,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Generation> generation,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<MemberList> members) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<MemberList> members)
+    implements ClusterRecordBuilder.With {
 
   /** Keeps the record, which is sent as one message, well below the maximum message size. */
   public static final int HISTORY_MAX = 500;
@@ -248,74 +251,23 @@ public record ClusterRecord(
   }
 
   public ClusterRecord ledBy(long newTerm, NodeId newLeader, int newTimeline) {
-    return new ClusterRecord(
-        newTerm,
-        Optional.of(newLeader),
-        Optional.of(newLeader),
-        newTimeline,
-        voters,
-        outgoing,
-        sync,
-        history,
-        ttlMs,
-        systemIdentifier,
-        config,
-        generation,
-        members);
-  }
-
-  public ClusterRecord withTimeline(int newTimeline) {
-    return new ClusterRecord(
-        term,
-        leader,
-        elected,
-        newTimeline,
-        voters,
-        outgoing,
-        sync,
-        history,
-        ttlMs,
-        systemIdentifier,
-        config,
-        generation,
-        members);
+    return with()
+        .term(newTerm)
+        .leader(Optional.of(newLeader))
+        .elected(Optional.of(newLeader))
+        .timeline(newTimeline)
+        .build();
   }
 
   /**
    * The record of a caretaker's term: it has no leader, and the last elected leader is unchanged.
    */
   public ClusterRecord withoutLeader(long newTerm) {
-    return new ClusterRecord(
-        newTerm,
-        Optional.empty(),
-        elected,
-        timeline,
-        voters,
-        outgoing,
-        sync,
-        history,
-        ttlMs,
-        systemIdentifier,
-        config,
-        generation,
-        members);
+    return with().term(newTerm).leader(Optional.empty()).build();
   }
 
   public ClusterRecord withVoters(VoterSet newVoters, Optional<VoterSet> old) {
-    return new ClusterRecord(
-        term,
-        leader,
-        elected,
-        timeline,
-        newVoters,
-        old,
-        sync,
-        history,
-        ttlMs,
-        systemIdentifier,
-        config,
-        generation,
-        members);
+    return with().voters(newVoters).outgoing(old).build();
   }
 
   /** {@link MemberList#NONE} if the record has none. */
@@ -324,89 +276,25 @@ public record ClusterRecord(
   }
 
   ClusterRecord withMembers(MemberList list) {
-    return new ClusterRecord(
-        term,
-        leader,
-        elected,
-        timeline,
-        voters,
-        outgoing,
-        sync,
-        history,
-        ttlMs,
-        systemIdentifier,
-        config,
-        generation,
-        Optional.of(list));
+    return withMembers(Optional.of(list));
   }
 
   /** Drops the oldest entries that do not fit. */
+  @Override
   public ClusterRecord withHistory(List<HistoryEntry> entries) {
-    return new ClusterRecord(
-        term,
-        leader,
-        elected,
-        timeline,
-        voters,
-        outgoing,
-        sync,
-        HistoryEntry.newest(entries, HISTORY_BYTES_MAX),
-        ttlMs,
-        systemIdentifier,
-        config,
-        generation,
-        members);
+    return with().history(HistoryEntry.newest(entries, HISTORY_BYTES_MAX)).build();
   }
 
   public ClusterRecord withSystemIdentifier(String identifier) {
-    return new ClusterRecord(
-        term,
-        leader,
-        elected,
-        timeline,
-        voters,
-        outgoing,
-        sync,
-        history,
-        ttlMs,
-        Optional.of(identifier),
-        config,
-        generation,
-        members);
+    return withSystemIdentifier(Optional.of(identifier));
   }
 
   public ClusterRecord withConfig(Map<String, Object> newConfig, long newTtlMs) {
-    return new ClusterRecord(
-        term,
-        leader,
-        elected,
-        timeline,
-        voters,
-        outgoing,
-        sync,
-        history,
-        newTtlMs,
-        systemIdentifier,
-        newConfig,
-        generation,
-        members);
+    return with().ttlMs(newTtlMs).config(newConfig).build();
   }
 
   ClusterRecord withoutGeneration() {
-    return new ClusterRecord(
-        term,
-        leader,
-        elected,
-        timeline,
-        voters,
-        outgoing,
-        sync,
-        history,
-        ttlMs,
-        systemIdentifier,
-        config,
-        Optional.empty(),
-        members);
+    return withGeneration(Optional.empty());
   }
 
   ClusterRecord resumed() {
@@ -414,22 +302,5 @@ public record ClusterRecord(
     changed.remove("pause");
     changed.keySet().removeAll(STOP_KEYS);
     return withConfig(changed, ttlMs);
-  }
-
-  public ClusterRecord withSync(Optional<SyncSet> set) {
-    return new ClusterRecord(
-        term,
-        leader,
-        elected,
-        timeline,
-        voters,
-        outgoing,
-        set,
-        history,
-        ttlMs,
-        systemIdentifier,
-        config,
-        generation,
-        members);
   }
 }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +21,7 @@ import java.util.Optional;
  * @param parentEnd the final end of the parent's WAL, known if its primary had stopped first
  * @param course the failover's timing and outcome; empty until measured, and in old entries
  */
+@RecordBuilder
 public record HistoryEntry(
     long term,
     int timeline,
@@ -29,7 +31,8 @@ public record HistoryEntry(
     String reason,
     Optional<Integer> parent,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Lsn> parentEnd,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<FailoverSummary> course) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<FailoverSummary> course)
+    implements HistoryEntryBuilder.With {
   /** The reason of an election before which the cluster had no data. */
   public static final String BOOTSTRAP = "a new cluster";
 
@@ -105,25 +108,23 @@ public record HistoryEntry(
   }
 
   public HistoryEntry withFork(Lsn newFork, String newAt) {
-    return new HistoryEntry(
-        term, timeline, newFork, leader, Optional.of(newAt), reason, parent, parentEnd, course);
+    return with().fork(newFork).at(Optional.of(newAt)).build();
   }
 
   HistoryEntry onTimeline(int newTimeline) {
-    return new HistoryEntry(term, newTimeline, fork, leader, at, reason, parent, parentEnd, course);
+    return withTimeline(newTimeline);
   }
 
   public HistoryEntry inTerm(long newTerm) {
-    return new HistoryEntry(newTerm, timeline, fork, leader, at, reason, parent, parentEnd, course);
+    return withTerm(newTerm);
   }
 
   /** Records that the parent timeline has no WAL beyond the fork. */
   public HistoryEntry endingParent() {
-    return new HistoryEntry(
-        term, timeline, fork, leader, at, reason, parent, Optional.of(fork), course);
+    return withParentEnd(Optional.of(fork));
   }
 
   public HistoryEntry withSummary(Optional<FailoverSummary> summary) {
-    return new HistoryEntry(term, timeline, fork, leader, at, reason, parent, parentEnd, summary);
+    return withCourse(summary);
   }
 }

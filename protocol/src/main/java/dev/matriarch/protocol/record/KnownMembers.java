@@ -2,6 +2,7 @@ package dev.matriarch.protocol.record;
 
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
  * @param voters those of this agent's record
  * @param heardAt the address from which each agent last sent its status
  */
+@RecordBuilder
 public record KnownMembers(
     NodeId self,
     SortedMap<NodeId, Endpoint> file,
@@ -31,7 +33,8 @@ public record KnownMembers(
     MemberList recorded,
     MemberList elsewhere,
     Set<NodeId> voters,
-    Map<NodeId, Endpoint> heardAt) {
+    Map<NodeId, Endpoint> heardAt)
+    implements KnownMembersBuilder.With {
 
   /** For an agent that has not read its record yet. */
   public static KnownMembers atStart(
@@ -41,23 +44,22 @@ public record KnownMembers(
   }
 
   /** With a chosen list that another agent has sent. */
+  @Override
   public KnownMembers withChosen(MemberList list) {
-    return list.revision() > chosen.revision()
-        ? new KnownMembers(self, file, list, recorded, elsewhere, voters, heardAt)
-        : this;
+    return list.revision() > chosen.revision() ? with().chosen(list).build() : this;
   }
 
   /** With the {@link #unconfirmed} list of another agent. */
   public KnownMembers withUnconfirmed(Optional<MemberList> list) {
     return list.filter(it -> it.revision() > elsewhere.revision())
-        .map(it -> new KnownMembers(self, file, chosen, recorded, it, voters, heardAt))
+        .map(this::withElsewhere)
         .orElse(this);
   }
 
   public KnownMembers withHeard(NodeId node, Endpoint address) {
     var next = new HashMap<>(heardAt);
     next.put(node, address);
-    return new KnownMembers(self, file, chosen, recorded, elsewhere, voters, Map.copyOf(next));
+    return withHeardAt(Map.copyOf(next));
   }
 
   /**
@@ -65,9 +67,7 @@ public record KnownMembers(
    * of a majority recovery needs no vote.
    */
   public KnownMembers withRecord(ClusterRecord record, boolean isChosen) {
-    var next =
-        new KnownMembers(
-            self, file, chosen, record.memberList(), elsewhere, record.voterNodes(), heardAt);
+    var next = with().recorded(record.memberList()).voters(record.voterNodes()).build();
     return isChosen || MajorityRecovery.isBegunBy(record.memberList())
         ? next.withChosen(record.memberList())
         : next;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 
 /**
@@ -20,6 +21,7 @@ import java.util.Optional;
  * @param predecessor the incarnation number that an earlier state file gave the data directory. It
  *     shows that a record may have been lost, and is cleared when one is stored
  */
+@RecordBuilder
 public record VoterState(
     NodeId node,
     StoreId store,
@@ -29,7 +31,8 @@ public record VoterState(
     Incarnation incarnation,
     Optional<Position> reported,
     boolean fenced,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> predecessor) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Long> predecessor)
+    implements VoterStateBuilder.With {
 
   /** A voter that has never promised anything. */
   public static VoterState fresh(NodeId node, StoreId store, long incarnation) {
@@ -67,22 +70,17 @@ public record VoterState(
   }
 
   public VoterState promising(Ballot ballot) {
-    return new VoterState(
-        node, store, ballot, accepted, longestTtlMs, incarnation, reported, fenced, predecessor);
+    return withPromised(ballot);
   }
 
   public VoterState accepting(VersionedRecord value) {
     var ballot = value.version().ballot();
-    return new VoterState(
-        node,
-        store,
-        ballot.isAbove(promised) ? ballot : promised,
-        Optional.of(value),
-        Math.max(longestTtlMs, value.record().ttlMs()),
-        incarnation,
-        reported,
-        fenced,
-        Optional.empty());
+    return with()
+        .promised(ballot.isAbove(promised) ? ballot : promised)
+        .accepted(Optional.of(value))
+        .longestTtlMs(Math.max(longestTtlMs, value.record().ttlMs()))
+        .predecessor(Optional.empty())
+        .build();
   }
 
   public VoterState reporting(Optional<Position> position) {
@@ -90,49 +88,22 @@ public record VoterState(
         position
             .filter(it -> reported.map(old -> it.compareTo(old) > 0).orElse(true))
             .or(() -> reported);
-    return new VoterState(
-        node, store, promised, accepted, longestTtlMs, incarnation, newest, fenced, predecessor);
+    return withReported(newest);
   }
 
   /** Sets or lifts the fence of the current promise. */
   public VoterState fenced(boolean isFenced) {
-    return new VoterState(
-        node,
-        store,
-        promised,
-        accepted,
-        longestTtlMs,
-        incarnation,
-        reported,
-        isFenced,
-        predecessor);
+    return withFenced(isFenced);
   }
 
   /** Switches to a new incarnation, for which no position has been reported. */
+  @Override
   public VoterState withIncarnation(Incarnation other) {
-    return new VoterState(
-        node,
-        store,
-        promised,
-        accepted,
-        longestTtlMs,
-        other,
-        Optional.empty(),
-        fenced,
-        predecessor);
+    return with().incarnation(other).reported(Optional.empty()).build();
   }
 
   /** Notes that an earlier state file existed, unless this one already has a record. */
   public VoterState withPredecessor(long number) {
-    return new VoterState(
-        node,
-        store,
-        promised,
-        accepted,
-        longestTtlMs,
-        incarnation,
-        reported,
-        fenced,
-        accepted.isEmpty() ? Optional.of(number) : Optional.empty());
+    return withPredecessor(accepted.isEmpty() ? Optional.of(number) : Optional.empty());
   }
 }

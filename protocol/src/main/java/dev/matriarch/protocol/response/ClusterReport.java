@@ -11,6 +11,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.status.MemberStatus;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import java.util.function.Predicate;
  * @param sslmode present if {@code security.verify_servers} is on
  * @param conditions causes first; empty from an agent up to 0.4
  */
+@RecordBuilder
 public record ClusterReport(
     List<Member> members,
     @JsonInclude(NON_DEFAULT) boolean pause,
@@ -32,7 +34,8 @@ public record ClusterReport(
     Optional<String> sslmode,
     Optional<List<ConditionReport>> conditions,
     Optional<String> systemIdentifier,
-    String scope) {
+    String scope)
+    implements ClusterReportBuilder.With {
 
   public record PlannedSwitchover(String at, Optional<String> from, Optional<String> to) {}
 
@@ -171,23 +174,6 @@ public record ClusterReport(
   }
 
   public ClusterReport only(Predicate<Member> wanted) {
-    return with(members.stream().filter(wanted).toList(), systemIdentifier);
-  }
-
-  public ClusterReport withSystemIdentifier(Optional<String> identifier) {
-    return with(members, identifier);
-  }
-
-  private ClusterReport with(List<Member> others, Optional<String> identifier) {
-    return new ClusterReport(
-        others,
-        pause,
-        scheduledSwitchover,
-        ifLeaderLost,
-        crossSite,
-        sslmode,
-        conditions,
-        identifier,
-        scope);
+    return withMembers(members.stream().filter(wanted).toList());
   }
 }

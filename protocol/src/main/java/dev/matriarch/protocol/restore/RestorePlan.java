@@ -3,6 +3,7 @@ package dev.matriarch.protocol.restore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Map;
 import java.util.Optional;
 
@@ -20,6 +21,7 @@ import java.util.Optional;
  *     recovery to the target has replayed
  * @param damage names the damaged files, if the operator has accepted such a backup
  */
+@RecordBuilder
 public record RestorePlan(
     String target,
     String stanza,
@@ -31,7 +33,8 @@ public record RestorePlan(
     String suffix,
     Map<String, String> tablespaces,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Lsn> stopBefore,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> damage) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> damage)
+    implements RestorePlanBuilder.With {
   /** Ends the suffix of a copy that can replace the cluster's data. */
   public static final String RESTORE = "restore";
 
@@ -46,18 +49,7 @@ public record RestorePlan(
   }
 
   public RestorePlan stoppingBefore(Lsn drop) {
-    return new RestorePlan(
-        target,
-        stanza,
-        repository,
-        backup,
-        timeline,
-        newTimeline,
-        major,
-        suffix,
-        tablespaces,
-        Optional.of(drop),
-        damage);
+    return withStopBefore(Optional.of(drop));
   }
 
   /** Where the replay stops. */

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.restore;
 
 import dev.matriarch.protocol.procedure.Cutover;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 
 /**
@@ -11,13 +12,15 @@ import java.util.Optional;
  * @param lastCommit the time of the last transaction that the recovery has replayed, if any
  * @param error why the last step stopped
  */
+@RecordBuilder
 public record RestoreState(
     RestorePlan plan,
     Step step,
     Optional<Consent> consent,
     Optional<Cutover.Pause> pause,
     Optional<String> lastCommit,
-    Optional<String> error) {
+    Optional<String> error)
+    implements RestoreStateBuilder.With {
 
   public enum Step {
     /** pgBackRest copies the backup beside the data directory. */
@@ -49,24 +52,24 @@ public record RestoreState(
   }
 
   public RestoreState at(Step next) {
-    return new RestoreState(plan, next, consent, pause, lastCommit, Optional.empty());
+    return with().step(next).error(Optional.empty()).build();
   }
 
   public RestoreState ready(Optional<String> commit) {
-    return new RestoreState(plan, Step.READY, consent, pause, commit.or(() -> lastCommit), error);
+    return with().step(Step.READY).lastCommit(commit.or(() -> lastCommit)).build();
   }
 
   public RestoreState confirmed(Consent given) {
-    return new RestoreState(plan, step, Optional.of(given), pause, lastCommit, Optional.empty());
+    return with().consent(Optional.of(given)).error(Optional.empty()).build();
   }
 
   public RestoreState stopping(Cutover.Pause begun) {
-    return new RestoreState(plan, Step.STOPPING, consent, Optional.of(begun), lastCommit, error);
+    return with().step(Step.STOPPING).pause(Optional.of(begun)).build();
   }
 
   /** Nothing more happens until the operator confirms or aborts. */
   public RestoreState halted(Step next, String reason) {
-    return new RestoreState(plan, next, Optional.empty(), pause, lastCommit, Optional.of(reason));
+    return with().step(next).consent(Optional.empty()).error(Optional.of(reason)).build();
   }
 
   /**

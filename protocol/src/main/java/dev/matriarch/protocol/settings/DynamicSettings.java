@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -39,6 +40,7 @@ import java.util.SortedMap;
  * @param prewarmRate the bytes per second at which standbys read the leader's hot data; zero: they
  *     do not
  */
+@RecordBuilder
 public record DynamicSettings(
     Duration ttl,
     Duration loopWait,
@@ -65,171 +67,36 @@ public record DynamicSettings(
     RoutingSettings routing,
     Security security,
     int hostPercent,
-    long prewarmRate) {
+    long prewarmRate)
+    implements DynamicSettingsBuilder.With {
 
   /** Rises with keys and messages that an older agent would ignore. Each agent reports it. */
   public static final int VERSION = 6;
 
   public DynamicSettings with(SlotSettings other) {
-    return new DynamicSettings(
-        ttl,
-        loopWait,
-        detection,
-        maximumLagOnFailoverBytes,
-        synchronous,
-        primaryStartTimeout,
-        commitTimeout,
-        onDiskFull,
-        diskFullLeadsAtLeast,
-        memberSlotsTtl,
-        maxTimelinesHistory,
-        checkTimeline,
-        pause,
-        maintenance,
-        usePgRewind,
-        useSlots,
-        other,
-        parameters,
-        pgHba,
-        scripts,
-        backup,
-        standbyCluster,
-        routing,
-        security,
-        hostPercent,
-        prewarmRate);
+    return withSlots(other);
   }
 
-  /**
-   * Begins with the settings of an empty configuration, for tests and the simulator. A setting gets
-   * a method when one of them changes it.
-   */
-  public static final class Builder {
-    private Duration ttl = Duration.ofSeconds(5);
-    private Duration loopWait = Duration.ofSeconds(1);
-    private DetectionSettings detection = DetectionSettings.DEFAULT;
-    private long maximumLagOnFailoverBytes = 1_048_576;
-    private SyncPolicy synchronous = SyncPolicy.ASYNCHRONOUS;
-    private Optional<Duration> primaryStartTimeout = Optional.empty();
-    private Duration commitTimeout = Duration.ofSeconds(10);
-    private OnDiskFull onDiskFull = OnDiskFull.HAND_OVER;
-    private Duration diskFullLeadsAtLeast = Duration.ofMinutes(10);
-    private Duration memberSlotsTtl = Duration.ofMinutes(30);
-    private boolean pause;
-    private Set<NodeId> maintenance = Set.of();
-    private Optional<BackupSettings> backup = Optional.empty();
-    private Optional<StandbyCluster> standbyCluster = Optional.empty();
-    private RoutingSettings routing = RoutingSettings.NONE;
-    private long prewarmRate;
-
-    public Builder ttl(Duration value) {
-      ttl = value;
-      return this;
-    }
-
-    public Builder loopWait(Duration value) {
-      loopWait = value;
-      return this;
-    }
-
-    public Builder detection(DetectionSettings value) {
-      detection = value;
-      return this;
-    }
-
-    public Builder maximumLagOnFailoverBytes(long value) {
-      maximumLagOnFailoverBytes = value;
-      return this;
-    }
-
-    public Builder synchronous(SyncPolicy value) {
-      synchronous = value;
-      return this;
-    }
-
-    public Builder primaryStartTimeout(Optional<Duration> value) {
-      primaryStartTimeout = value;
-      return this;
-    }
-
-    public Builder commitTimeout(Duration value) {
-      commitTimeout = value;
-      return this;
-    }
-
-    public Builder onDiskFull(OnDiskFull value) {
-      onDiskFull = value;
-      return this;
-    }
-
-    public Builder diskFullLeadsAtLeast(Duration value) {
-      diskFullLeadsAtLeast = value;
-      return this;
-    }
-
-    public Builder memberSlotsTtl(Duration value) {
-      memberSlotsTtl = value;
-      return this;
-    }
-
-    public Builder pause(boolean value) {
-      pause = value;
-      return this;
-    }
-
-    public Builder maintenance(Set<NodeId> value) {
-      maintenance = value;
-      return this;
-    }
-
-    public Builder backup(Optional<BackupSettings> value) {
-      backup = value;
-      return this;
-    }
-
-    public Builder standbyCluster(Optional<StandbyCluster> value) {
-      standbyCluster = value;
-      return this;
-    }
-
-    public Builder routing(RoutingSettings value) {
-      routing = value;
-      return this;
-    }
-
-    public Builder prewarmRate(long value) {
-      prewarmRate = value;
-      return this;
-    }
-
-    public DynamicSettings build() {
-      return new DynamicSettings(
-          ttl,
-          loopWait,
-          detection,
-          maximumLagOnFailoverBytes,
-          synchronous,
-          primaryStartTimeout,
-          commitTimeout,
-          onDiskFull,
-          diskFullLeadsAtLeast,
-          memberSlotsTtl,
-          /* maxTimelinesHistory= */ 0,
-          /* checkTimeline= */ false,
-          pause,
-          maintenance,
-          /* usePgRewind= */ true,
-          /* useSlots= */ true,
-          SlotSettings.DEFAULT,
-          /* parameters= */ Collections.emptySortedMap(),
-          /* pgHba= */ List.of(),
-          /* scripts= */ Collections.emptySortedMap(),
-          backup,
-          standbyCluster,
-          routing,
-          Security.OFF,
-          /* hostPercent= */ 0,
-          prewarmRate);
-    }
+  /** Begins with the settings of an empty configuration, for tests and the simulator. */
+  public static DynamicSettingsBuilder builder() {
+    return DynamicSettingsBuilder.builder()
+        .ttl(Duration.ofSeconds(5))
+        .loopWait(Duration.ofSeconds(1))
+        .detection(DetectionSettings.DEFAULT)
+        .maximumLagOnFailoverBytes(1_048_576)
+        .synchronous(SyncPolicy.ASYNCHRONOUS)
+        .commitTimeout(Duration.ofSeconds(10))
+        .onDiskFull(OnDiskFull.HAND_OVER)
+        .diskFullLeadsAtLeast(Duration.ofMinutes(10))
+        .memberSlotsTtl(Duration.ofMinutes(30))
+        .maintenance(Set.of())
+        .usePgRewind(true)
+        .useSlots(true)
+        .slots(SlotSettings.DEFAULT)
+        .parameters(Collections.emptySortedMap())
+        .pgHba(List.of())
+        .scripts(Collections.emptySortedMap())
+        .routing(RoutingSettings.NONE)
+        .security(Security.OFF);
   }
 }

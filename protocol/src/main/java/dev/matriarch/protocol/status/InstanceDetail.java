@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.ReplicationRow;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.status.server.Service;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 
@@ -19,6 +20,7 @@ import java.util.Optional;
  * @param draining whether it is the primary that is about to stop, or is stopping, on request
  * @param periodsAlone how often it has begun to commit without a standby in synchronous mode
  */
+@RecordBuilder
 public record InstanceDetail(
     Optional<String> postmasterStart,
     Optional<Double> postmasterStartEpochSeconds,
@@ -32,7 +34,8 @@ public record InstanceDetail(
     Service service,
     PrimaryContact.History primary,
     boolean draining,
-    long periodsAlone) {
+    long periodsAlone)
+    implements InstanceDetailBuilder.With {
 
   public static final InstanceDetail NONE =
       new InstanceDetail(
@@ -114,19 +117,6 @@ public record InstanceDetail(
 
   public InstanceDetail with(
       Service next, PrimaryContact.History contact, boolean drains, long periods) {
-    return new InstanceDetail(
-        postmasterStart,
-        postmasterStartEpochSeconds,
-        replayTimestamp,
-        replayTimestampEpochSeconds,
-        replayPaused,
-        replication,
-        slots,
-        fencedAt,
-        restarting,
-        next,
-        contact,
-        drains,
-        periods);
+    return with().service(next).primary(contact).draining(drains).periodsAlone(periods).build();
   }
 }

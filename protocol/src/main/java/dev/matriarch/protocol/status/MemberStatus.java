@@ -26,6 +26,7 @@ import dev.matriarch.protocol.status.server.DiskSpace;
 import dev.matriarch.protocol.status.server.Progress;
 import dev.matriarch.protocol.status.server.Rebuilding;
 import dev.matriarch.protocol.status.server.SlotReport;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,6 +80,7 @@ import java.util.Set;
  * @param archiveRepair only while the WAL archive has a gap, or this member has WAL set aside
  * @param disks those of its PostgreSQL, {@linkplain DiskSpace#rounded rounded}
  */
+@RecordBuilder
 public record MemberStatus(
     NodeId node,
     String version,
@@ -122,7 +124,8 @@ public record MemberStatus(
     Optional<String> serverLog,
     Optional<Warmth> warmth,
     Optional<ArchiveRepair> archiveRepair,
-    Optional<List<DiskSpace>> disks) {
+    Optional<List<DiskSpace>> disks)
+    implements MemberStatusBuilder.With {
 
   /** The replication state of a delayed replica that replays what it holds before it connects. */
   public static final String WAITING = "waiting";
@@ -134,8 +137,17 @@ public record MemberStatus(
     scheduledRestart = scheduledRestart.map(OrderedCopy::map);
   }
 
+  /** What is not set is empty, as on a member without data. */
   public static MemberStatusBuilder builder(NodeId node) {
-    return new MemberStatusBuilder(node);
+    return MemberStatusBuilder.builder()
+        .node(node)
+        .version("")
+        .apiUrl("")
+        .state(PgState.STOPPED)
+        .role(PgRole.UNINITIALIZED)
+        .tags(Tags.NONE)
+        .transport("")
+        .transportPeers(Set.of());
   }
 
   /** Whether its agent cannot use the voter state file. */
@@ -209,50 +221,13 @@ public record MemberStatus(
   }
 
   private MemberStatus withoutPositions() {
-    return new MemberStatus(
-        node,
-        version,
-        apiUrl,
-        postgres,
-        state,
-        role,
-        rebuilding,
-        timeline,
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        replicationState,
-        systemIdentifier,
-        cluster,
-        serverVersion,
-        tags,
-        pendingRestart,
-        paused,
-        ready,
-        transport,
-        transportPeers,
-        incarnation,
-        ability,
-        trouble,
-        upstream,
-        earlyFollowers,
-        Optional.empty(),
-        pendingParameters,
-        scheduledRestart,
-        rehearsal,
-        replacedAlive,
-        problems,
-        archiveBacklog,
-        backup,
-        slots.map(it -> new SlotReport(List.of(), it.ready(), it.used())),
-        hold,
-        poolers,
-        procedure,
-        conditions,
-        serverLog,
-        warmth,
-        archiveRepair,
-        disks);
+    return with()
+        .location(Optional.empty())
+        .received(Optional.empty())
+        .replayed(Optional.empty())
+        .leaderEnd(Optional.empty())
+        .slots(slots.map(it -> new SlotReport(List.of(), it.ready(), it.used())))
+        .build();
   }
 
   /** Whether its PostgreSQL is running on this timeline. */

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.status.etcd.EtcdReport;
 import dev.matriarch.protocol.status.failover.FailoverLog;
 import dev.matriarch.protocol.status.server.DiskSpace;
 import dev.matriarch.protocol.status.server.WritePathStatus;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -47,6 +48,7 @@ import java.util.TreeSet;
  * @param conditionsSince when this agent first saw each condition, in epoch seconds
  * @param disks those of the local PostgreSQL
  */
+@RecordBuilder
 public record NodeView(
     String scope,
     MemberStatus self,
@@ -67,7 +69,8 @@ public record NodeView(
     FailoverLog failovers,
     Optional<EtcdReport> store,
     Map<Condition.Key, Long> conditionsSince,
-    List<DiskSpace> disks) {
+    List<DiskSpace> disks)
+    implements NodeViewBuilder.With {
 
   /** A view without disks and the times of its conditions. */
   public NodeView(
@@ -110,30 +113,6 @@ public record NodeView(
         store,
         Map.of(),
         List.of());
-  }
-
-  public NodeView withLeaseUntil(Duration until) {
-    return new NodeView(
-        scope,
-        self,
-        detail,
-        holdsLease,
-        until,
-        leader,
-        lastLeaderPosition,
-        members,
-        unreachable,
-        configured,
-        record,
-        lastQuorumContact,
-        settings,
-        nextDecisionBy,
-        decision,
-        writePath,
-        failovers,
-        store,
-        conditionsSince,
-        disks);
   }
 
   /** All configured, reachable or voting members. */

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.status;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.status.text.DisplayText;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
  * @param collationFault why its queries would fail or return wrong results; a sentence of its own.
  *     Unlike the failures, it bars the member
  */
+@RecordBuilder
 public record PrimaryDuties(
     boolean hasVirtualIp,
     Optional<String> addressFailure,
@@ -24,7 +26,8 @@ public record PrimaryDuties(
     Optional<String> backupKey,
     Optional<String> pgBackRest,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> missingSoftware,
-    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> collationFault) {
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> collationFault)
+    implements PrimaryDutiesBuilder.With {
 
   public static final PrimaryDuties NONE =
       new PrimaryDuties(false, Optional.empty(), Optional.empty());
@@ -47,17 +50,6 @@ public record PrimaryDuties(
         Optional.empty(),
         Optional.empty(),
         Optional.empty());
-  }
-
-  public PrimaryDuties withCollationFault(Optional<String> fault) {
-    return new PrimaryDuties(
-        hasVirtualIp,
-        addressFailure,
-        archiveFailure,
-        backupKey,
-        pgBackRest,
-        missingSoftware,
-        fault);
   }
 
   @JsonIgnore

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import java.util.Set;
  * @param catchUpTimeout {@code synchronous_catchup_timeout}: how long commits wait for a standby
  *     that is catching up, before the leader acknowledges them alone
  */
+@RecordBuilder
 public record SyncPolicy(
     SyncMode mode,
     Strictness strictness,
@@ -29,7 +31,8 @@ public record SyncPolicy(
     OptionalLong lagMaxBytes,
     Duration gracePeriod,
     Placement placement,
-    Duration catchUpTimeout) {
+    Duration catchUpTimeout)
+    implements SyncPolicyBuilder.With {
   /**
    * The default grace period. Commits may stall for this long, but one slow reply removes no
    * standby.
@@ -87,13 +90,11 @@ public record SyncPolicy(
   }
 
   public SyncPolicy with(Placement other) {
-    return new SyncPolicy(
-        mode, strictness, nodeCount, lagMaxBytes, gracePeriod, other, catchUpTimeout);
+    return withPlacement(other);
   }
 
   public SyncPolicy with(Strictness other) {
-    return new SyncPolicy(
-        mode, other, nodeCount, lagMaxBytes, gracePeriod, placement, catchUpTimeout);
+    return withStrictness(other);
   }
 
   /**

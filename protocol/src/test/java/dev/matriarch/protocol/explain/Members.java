@@ -41,7 +41,7 @@ import java.util.TreeMap;
  */
 public final class Members {
   private DynamicSettings settings() {
-    return new DynamicSettings.Builder().pause(paused).build();
+    return DynamicSettings.builder().pause(paused).build();
   }
 
   public static final NodeId A = new NodeId("a");

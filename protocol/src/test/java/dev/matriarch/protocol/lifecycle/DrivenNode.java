@@ -106,7 +106,7 @@ public final class DrivenNode {
           case "on" -> SyncMode.PRIORITY;
           default -> SyncMode.OFF;
         };
-    return new DynamicSettings.Builder()
+    return DynamicSettings.builder()
         .ttl(seconds.apply("ttl").orElse(Duration.ofSeconds(5)))
         .synchronous(
             mode == SyncMode.OFF

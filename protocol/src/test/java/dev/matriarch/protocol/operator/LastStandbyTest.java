@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.DynamicSettingsBuilder;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.MemberStatusBuilder;
 import dev.matriarch.protocol.sync.Strictness;
@@ -24,8 +25,8 @@ import org.junit.jupiter.api.Test;
 
 class LastStandbyTest {
   private final Members members = Members.healthy().set(Optional.of(Members.set(2, A, B, C)));
-  private final DynamicSettings.Builder settings =
-      new DynamicSettings.Builder().synchronous(policy(Strictness.AFTER_FIRST_STANDBY));
+  private final DynamicSettingsBuilder settings =
+      DynamicSettings.builder().synchronous(policy(Strictness.AFTER_FIRST_STANDBY));
 
   @Test
   void oneOfTwoStreamingStandbysMayGo() {

@@ -63,7 +63,7 @@ class RoleChangeRulesTest {
             List.of(A, B),
             Optional.empty(),
             Optional.empty(),
-            new DynamicSettings.Builder().build(),
+            DynamicSettings.builder().build(),
             Duration.ZERO,
             "stay",
             WritePathStatus.HEALTHY,

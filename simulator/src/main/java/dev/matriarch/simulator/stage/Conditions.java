@@ -51,7 +51,7 @@ public record Conditions(
       long lagMaxBytes,
       SyncPolicy synchronous,
       Map<String, Object> config) {
-    return new DynamicSettings.Builder()
+    return DynamicSettings.builder()
         .ttl(ttl)
         .loopWait(Duration.ofMillis((long) (2_000 * timeScale)))
         .detection(detection)

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.Voter;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,7 @@ public sealed interface ElectionRole {
    * @param fence whether the voters were told to fence first
    * @param askAgainAt when to ask each voter again that has not promised
    */
+  @RecordBuilder
   record Preparing(
       Ballot ballot,
       Purpose purpose,
@@ -52,11 +54,7 @@ public sealed interface ElectionRole {
       Map<NodeId, Duration> askAgainAt,
       boolean fence,
       Optional<PreviousLease> previousLease)
-      implements ElectionRole {
-    public Preparing withPurpose(Purpose next) {
-      return new Preparing(ballot, next, startedAt, promises, askAgainAt, fence, previousLease);
-    }
-  }
+      implements ElectionRole, ElectionRolePreparingBuilder.With {}
 
   /** Waiting for a quorum to store the first record of this node's term (Paxos phase 2). */
   record Accepting(Proposal proposal, Purpose purpose, Optional<PreviousLease> previousLease)

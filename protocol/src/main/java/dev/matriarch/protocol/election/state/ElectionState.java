@@ -2,6 +2,7 @@ package dev.matriarch.protocol.election.state;
 
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.VoterState;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param rounds how many pre-votes this node has begun
  * @param lateRound the prepare or accept round that has timed out, while an answer may complete it
  */
+@RecordBuilder
 public record ElectionState(
     VoterState voter,
     Grant grant,
@@ -31,7 +33,8 @@ public record ElectionState(
     ElectionRole role,
     AddressLease address,
     Latency latency,
-    Optional<ElectionRole> lateRound) {
+    Optional<ElectionRole> lateRound)
+    implements ElectionStateBuilder.With {
 
   /** A ballot that is waiting for the fence. */
   public record Fencing(Ballot ballot) {}
@@ -39,20 +42,6 @@ public record ElectionState(
   /** See {@link Latency#saveTime}. */
   public ElectionState withSaveTime(Duration time) {
     var timed = new Latency(latency.rounds(), latency.allowance(), latency.grownAt(), time);
-    return new ElectionState(
-        voter,
-        grant,
-        quietUntil,
-        local,
-        leaderContact,
-        suspicion,
-        fencing,
-        unfencedTerm,
-        highestTerm,
-        rounds,
-        role,
-        address,
-        timed,
-        lateRound);
+    return withLatency(timed);
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.election.state;
 
 import dev.matriarch.protocol.settings.DetectionSettings;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -51,6 +52,7 @@ import java.util.Optional;
  *     for the whole lease
  * @param drift how much the rates of two clocks may differ, as a fraction
  */
+@RecordBuilder
 public record ElectionTiming(
     Duration heartbeat,
     Duration suspicion,
@@ -58,7 +60,8 @@ public record ElectionTiming(
     Duration rankStep,
     Duration roundTimeout,
     Optional<Duration> fenceTimeout,
-    double drift) {
+    double drift)
+    implements ElectionTimingBuilder.With {
 
   /** The lower limit of {@code ttl}. */
   public static final Duration TTL_MIN = Duration.ofSeconds(2);
@@ -192,11 +195,6 @@ public record ElectionTiming(
         ROUND_TIMEOUT,
         settings.fenceTimeout(),
         DRIFT);
-  }
-
-  public ElectionTiming withFenceTimeout(Optional<Duration> timeout) {
-    return new ElectionTiming(
-        heartbeat, suspicion, raceBackoff, rankStep, roundTimeout, timeout, drift);
   }
 
   /** How long a leader may count on a lease that voters count as {@code ttlMs}. */

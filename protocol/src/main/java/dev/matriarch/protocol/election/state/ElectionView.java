@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +35,7 @@ import java.util.Set;
  *     therefore processed that many requests
  * @param confirmed the highest that this node has heard of; empty while it follows a leader
  */
+@RecordBuilder
 public record ElectionView(
     LeaseView lease,
     ElectionOrders orders,
@@ -50,7 +52,8 @@ public record ElectionView(
     Optional<StoreId> store,
     Map<Incarnation, Position> fencedAt,
     int releases,
-    Optional<Confirmed> confirmed) {
+    Optional<Confirmed> confirmed)
+    implements ElectionViewBuilder.With {
   private static final Duration SLOW_SAVE = Duration.ofSeconds(1);
 
   public ElectionView {
@@ -85,65 +88,9 @@ public record ElectionView(
         Optional.empty());
   }
 
-  public ElectionView withAddressUntil(Optional<Duration> until) {
-    return new ElectionView(
-        lease,
-        orders,
-        incarnation,
-        reachableVoters,
-        needsPosition,
-        successorAwaitsWal,
-        lastLeaderPosition,
-        overdueSince,
-        departure,
-        dcsFull,
-        until,
-        saveTime,
-        store,
-        fencedAt,
-        releases,
-        confirmed);
-  }
-
-  public ElectionView withSaveTime(Duration time) {
-    return new ElectionView(
-        lease,
-        orders,
-        incarnation,
-        reachableVoters,
-        needsPosition,
-        successorAwaitsWal,
-        lastLeaderPosition,
-        overdueSince,
-        departure,
-        dcsFull,
-        addressUntil,
-        time,
-        store,
-        fencedAt,
-        releases,
-        confirmed);
-  }
-
   public ElectionView with(FencedVoters voters) {
     var isWon = lease instanceof LeaseView.Mine mine && mine.ballot().equals(voters.ballot());
-    return new ElectionView(
-        lease,
-        orders,
-        incarnation,
-        reachableVoters,
-        needsPosition,
-        successorAwaitsWal,
-        lastLeaderPosition,
-        overdueSince,
-        departure,
-        dcsFull,
-        addressUntil,
-        saveTime,
-        store,
-        isWon ? voters.positions() : Map.of(),
-        releases,
-        confirmed);
+    return withFencedAt(isWon ? voters.positions() : Map.of());
   }
 
   /** A warning about a slow save, to be prefixed with the member's name. */
@@ -157,23 +104,11 @@ public record ElectionView(
 
   /** With another lease, and with what {@code newer} knows from the answers to heartbeats. */
   public ElectionView withLease(LeaseView next, ElectionView newer) {
-    return new ElectionView(
-        next,
-        orders,
-        incarnation,
-        newer.reachableVoters,
-        needsPosition,
-        successorAwaitsWal,
-        lastLeaderPosition,
-        overdueSince,
-        departure,
-        dcsFull,
-        newer.addressUntil,
-        saveTime,
-        store,
-        fencedAt,
-        releases,
-        confirmed);
+    return with()
+        .lease(next)
+        .reachableVoters(newer.reachableVoters)
+        .addressUntil(newer.addressUntil)
+        .build();
   }
 
   /**

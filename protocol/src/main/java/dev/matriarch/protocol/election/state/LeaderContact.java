@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.election.state;
 
 import dev.matriarch.protocol.model.Position;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param hasYielded whether this node has yielded to a better candidate since the last contact
  * @param confirmed the highest that any leader has reported, to this node or to one of its voters
  */
+@RecordBuilder
 public record LeaderContact(
     Duration lastAt,
     Duration widestGap,
@@ -25,7 +27,8 @@ public record LeaderContact(
     Optional<String> releaseReason,
     Optional<Position> leaderPosition,
     boolean hasYielded,
-    Optional<Confirmed> confirmed) {
+    Optional<Confirmed> confirmed)
+    implements LeaderContactBuilder.With {
 
   private static final int FADE = 64;
   private static final Duration NOTHING_HEARD = Duration.ofNanos(-1);
@@ -72,39 +75,18 @@ public record LeaderContact(
   }
 
   public LeaderContact releasedBy(Optional<Succession> word) {
-    return new LeaderContact(
-        lastAt, widestGap, true, word, releaseReason, leaderPosition, hasYielded, confirmed);
-  }
-
-  public LeaderContact withReleaseReason(Optional<String> cause) {
-    return new LeaderContact(
-        lastAt, widestGap, released, succession, cause, leaderPosition, hasYielded, confirmed);
+    return with().released(true).succession(word).build();
   }
 
   /** Records the end of WAL from a lease release, if the leader knew it. */
   public LeaderContact withWalEnd(Optional<Position> end) {
-    return new LeaderContact(
-        lastAt,
-        widestGap,
-        released,
-        succession,
-        releaseReason,
-        end.or(() -> leaderPosition),
-        hasYielded,
-        confirmed);
+    return withLeaderPosition(end.or(() -> leaderPosition));
   }
 
   /** Keeps the higher of the two positions. */
+  @Override
   public LeaderContact withConfirmed(Optional<Confirmed> heard) {
-    return new LeaderContact(
-        lastAt,
-        widestGap,
-        released,
-        succession,
-        releaseReason,
-        leaderPosition,
-        hasYielded,
-        Confirmed.higher(confirmed, heard));
+    return with().confirmed(Confirmed.higher(confirmed, heard)).build();
   }
 
   /** Appends the reason for the release to {@code what}, for the history. */
@@ -113,8 +95,7 @@ public record LeaderContact(
   }
 
   public LeaderContact yielded() {
-    return new LeaderContact(
-        lastAt, widestGap, released, succession, releaseReason, leaderPosition, true, confirmed);
+    return withHasYielded(true);
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.election.state;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.Version;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -19,13 +20,15 @@ import java.util.Optional;
  *     saving its record
  * @param started whether this node is the successor and has begun to take over
  */
+@RecordBuilder
 public record Succession(
     NodeId from,
     NodeId successor,
     Optional<Position> walEnd,
     Optional<Version> finalVersion,
     Duration at,
-    boolean started) {
+    boolean started)
+    implements SuccessionBuilder.With {
 
   /** How long after {@code at} the node may campaign. */
   public Duration campaignDelay(NodeId node, ElectionTiming timing) {
@@ -39,15 +42,15 @@ public record Succession(
 
   /** Makes the old leader the successor, on a successor that has found that it lacks WAL. */
   public Succession declined() {
-    return new Succession(from, from, walEnd, Optional.empty(), at, false);
+    return with().successor(from).finalVersion(Optional.empty()).started(false).build();
   }
 
   public Succession renewedAt(Duration now) {
-    return new Succession(from, successor, walEnd, finalVersion, now, started);
+    return withAt(now);
   }
 
   public Succession asStarted() {
-    return new Succession(from, successor, walEnd, finalVersion, at, true);
+    return withStarted(true);
   }
 
   /** The timeout of the successor's prepare phase, which allows for a slow fence. */

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.election.state;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Set;
 
@@ -15,6 +16,7 @@ import java.util.Set;
  * @param askAt when the other members are next asked for a sign of life
  * @param cautiousUntil the timeouts are doubled until then, because of a recent failover
  */
+@RecordBuilder
 public record Suspicion(
     Evidence evidence,
     Duration evidenceAt,
@@ -22,7 +24,8 @@ public record Suspicion(
     Set<NodeId> reachable,
     Duration reconnectedAt,
     Duration askAt,
-    Duration cautiousUntil) {
+    Duration cautiousUntil)
+    implements SuspicionBuilder.With {
 
   /** The state of an agent that has just started. */
   public static Suspicion since(Duration now) {
@@ -36,25 +39,24 @@ public record Suspicion(
   }
 
   public Suspicion with(Evidence found, Duration now) {
-    return new Suspicion(found, now, quorumAt, reachable, reconnectedAt, askAt, cautiousUntil);
+    return with().evidence(found).evidenceAt(now).build();
   }
 
   public Suspicion reaching(Set<NodeId> voters) {
     var all = OrderedCopy.set(voters);
-    return new Suspicion(evidence, evidenceAt, quorumAt, all, reconnectedAt, askAt, cautiousUntil);
+    return withReachable(all);
   }
 
   public Suspicion withQuorum(Duration now, boolean wasCutOff) {
     var reconnected = wasCutOff ? now : reconnectedAt;
-    return new Suspicion(evidence, evidenceAt, now, Set.of(), reconnected, askAt, cautiousUntil);
+    return with().quorumAt(now).reachable(Set.of()).reconnectedAt(reconnected).build();
   }
 
   public Suspicion askingAt(Duration next) {
-    return new Suspicion(
-        evidence, evidenceAt, quorumAt, reachable, reconnectedAt, next, cautiousUntil);
+    return withAskAt(next);
   }
 
   public Suspicion cautiousUntil(Duration until) {
-    return new Suspicion(evidence, evidenceAt, quorumAt, reachable, reconnectedAt, askAt, until);
+    return withCautiousUntil(until);
   }
 }

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.etcd.key;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import java.util.stream.Collectors;
  * @param unbound the member whose primary may be running without a lease because of a pause
  * @param reason why the leader stepped down, for its successor's history entry
  */
+@RecordBuilder
 public record StatusKey(
     Lsn end,
     Map<String, Lsn> slots,
@@ -29,19 +31,20 @@ public record StatusKey(
     Optional<Duration> lease,
     Optional<Integer> timeline,
     Optional<NodeId> unbound,
-    Optional<String> reason) {
+    Optional<String> reason)
+    implements StatusKeyBuilder.With {
   /** The status before any leader has written one. */
   public static final StatusKey NOTHING =
       new StatusKey(Lsn.ZERO, Map.of(), Set.of(), Optional.empty(), Optional.empty());
 
   public StatusKey with(Map<String, Lsn> newSlots) {
-    return new StatusKey(end, newSlots, retained, lease, timeline, unbound, reason);
+    return withSlots(newSlots);
   }
 
   /** Patroni's standbys would keep a retained slot that has no position, and never advance it. */
   public StatusKey withoutDroppedSlots() {
     var kept = retained.stream().filter(slots::containsKey).collect(Collectors.toSet());
-    return new StatusKey(end, slots, kept, lease, timeline, unbound, reason);
+    return withRetained(kept);
   }
 
   /** The status of a leader whose primary stops when its lease expires. */

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.FailoverSummary;
 import dev.matriarch.protocol.status.MemberStatus;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,6 +29,7 @@ import java.util.Optional;
  * @param full whether etcd has rejected a request for lack of space, and this member has not
  *     written since
  */
+@RecordBuilder
 public record EtcdMemory(
     EtcdKeys keys,
     Duration readAt,
@@ -37,7 +39,8 @@ public record EtcdMemory(
     int timeline,
     Map<NodeId, MemberStatus> knownMembers,
     Map<Integer, FailoverSummary> failoverTimings,
-    boolean full) {
+    boolean full)
+    implements EtcdMemoryBuilder.With {
   public EtcdMemory {
     knownMembers = OrderedCopy.map(knownMembers);
     failoverTimings = OrderedCopy.map(failoverTimings);
@@ -90,14 +93,12 @@ public record EtcdMemory(
   public EtcdMemory with(int ofTimeline, FailoverSummary summary) {
     var all = new HashMap<>(failoverTimings);
     all.put(ofTimeline, summary);
-    return new EtcdMemory(
-        keys, readAt, leaderSeenAt, released, lastLeader, timeline, knownMembers, all, full);
+    return withFailoverTimings(all);
   }
 
   /** A leader was seen through its failsafe request. */
   public EtcdMemory leaderSeen(Duration now) {
-    return new EtcdMemory(
-        keys, readAt, now, false, lastLeader, timeline, knownMembers, failoverTimings, full);
+    return with().leaderSeenAt(now).released(false).build();
   }
 
   /** Why the last leader stepped down. Patroni and older agents give no reason. */
@@ -106,16 +107,7 @@ public record EtcdMemory(
   }
 
   public EtcdMemory filled() {
-    return new EtcdMemory(
-        keys,
-        readAt,
-        leaderSeenAt,
-        released,
-        lastLeader,
-        timeline,
-        knownMembers,
-        failoverTimings,
-        true);
+    return withFull(true);
   }
 
   /**
@@ -123,10 +115,7 @@ public record EtcdMemory(
    * until now without changing any key.
    */
   public EtcdMemory writable(Duration now) {
-    return full
-        ? new EtcdMemory(
-            keys, readAt, now, released, lastLeader, timeline, knownMembers, failoverTimings, false)
-        : this;
+    return full ? with().leaderSeenAt(now).full(false).build() : this;
   }
 
   /**

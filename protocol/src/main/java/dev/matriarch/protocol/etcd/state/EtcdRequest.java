@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.etcd.state;
 
 import dev.matriarch.protocol.record.RecordChange;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 
 /**
@@ -12,6 +13,7 @@ import java.time.Duration;
  * @param done the revision that contains it, or 0. It is answered once that revision has been read
  * @param agentChecked whether the agent that a resume depends on has responded
  */
+@RecordBuilder
 public record EtcdRequest(
     long id,
     RecordChange change,
@@ -19,21 +21,22 @@ public record EtcdRequest(
     long lease,
     boolean unsure,
     long done,
-    boolean agentChecked) {
+    boolean agentChecked)
+    implements EtcdRequestBuilder.With {
   public EtcdRequest(long id, RecordChange change, Duration at, long lease) {
     this(id, change, at, lease, false, 0, false);
   }
 
   public EtcdRequest withUnknownOutcome() {
-    return new EtcdRequest(id, change, at, lease, true, done, agentChecked);
+    return withUnsure(true);
   }
 
   public EtcdRequest appliedAt(long revision) {
-    return new EtcdRequest(id, change, at, lease, unsure, revision, agentChecked);
+    return withDone(revision);
   }
 
   /** Restarts the timeout, which is for etcd and not for a slow agent. */
   public EtcdRequest checkedAt(Duration now) {
-    return new EtcdRequest(id, change, now, lease, unsure, done, true);
+    return with().at(now).agentChecked(true).build();
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.etcd.state;
 
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 
 /**
@@ -14,6 +15,7 @@ import java.util.Optional;
  * @param systemIdentifier of its data, if reported
  * @param continuity unknown for Patroni and for older agents
  */
+@RecordBuilder
 public record PeerAnswer(
     boolean primary,
     boolean running,
@@ -21,7 +23,8 @@ public record PeerAnswer(
     Tags tags,
     boolean fenced,
     Optional<String> systemIdentifier,
-    Continuity continuity) {
+    Continuity continuity)
+    implements PeerAnswerBuilder.With {
 
   /**
    * Disregards the WAL of a member whose data belongs to another cluster.
@@ -32,13 +35,12 @@ public record PeerAnswer(
     var isForeign =
         cluster.isPresent() && systemIdentifier.isPresent() && !cluster.equals(systemIdentifier);
     return isForeign
-        ? new PeerAnswer(
-            primary, false, Optional.empty(), tags, false, systemIdentifier, continuity)
+        ? with().running(false).position(Optional.empty()).fenced(false).build()
         : this;
   }
 
   /** The same response from a member that cannot become the leader. */
   public PeerAnswer unable() {
-    return new PeerAnswer(primary, false, position, tags, fenced, systemIdentifier, continuity);
+    return withRunning(false);
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -13,11 +14,13 @@ import java.util.stream.Stream;
  * @param canceled a test of any member that no result has followed; passed on too
  * @param outdated whether {@code last} is about replaced data or another repository
  */
+@RecordBuilder
 public record RestoreTestReport(
     Optional<Result> last,
     Optional<Job> job,
     Optional<Canceled> canceled,
-    Optional<Boolean> outdated) {
+    Optional<Boolean> outdated)
+    implements RestoreTestReportBuilder.With {
   public static final RestoreTestReport NONE =
       new RestoreTestReport(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
@@ -75,12 +78,11 @@ public record RestoreTestReport(
   }
 
   public RestoreTestReport with(Job current) {
-    return new RestoreTestReport(last, Optional.of(current), canceled, outdated);
+    return withJob(Optional.of(current));
   }
 
   public RestoreTestReport withOutdated(boolean isOutdated) {
-    return new RestoreTestReport(
-        last, job, canceled, isOutdated ? Optional.of(true) : Optional.empty());
+    return withOutdated(isOutdated ? Optional.of(true) : Optional.empty());
   }
 
   /** Keeps the newer of each. An earlier agent passes a result on without its subject. */
@@ -92,15 +94,15 @@ public record RestoreTestReport(
                     .thenComparingLong(Result::finishedAt)
                     .thenComparing(Result::member)
                     .thenComparing(it -> it.subject().isPresent()));
-    return new RestoreTestReport(
-        newest,
-        job,
-        Stream.concat(canceled.stream(), other.stream())
-            .max(
-                Comparator.comparingLong(Canceled::number)
-                    .thenComparingLong(Canceled::at)
-                    .thenComparing(Canceled::member)),
-        outdated);
+    return with()
+        .last(newest)
+        .canceled(
+            Stream.concat(canceled.stream(), other.stream())
+                .max(
+                    Comparator.comparingLong(Canceled::number)
+                        .thenComparingLong(Canceled::at)
+                        .thenComparing(Canceled::member)))
+        .build();
   }
 
   /** What to remember of a test that ends without a result. */

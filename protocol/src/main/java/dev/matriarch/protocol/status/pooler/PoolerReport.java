@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.status.pooler;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 
 /**
@@ -11,12 +12,14 @@ import java.util.Optional;
  * @param clients only while the member is in maintenance mode, so that a changing number does not
  *     make every member decide anew all day; empty if the console does not answer
  */
+@RecordBuilder
 public record PoolerReport(
     State state,
     long hold,
     Optional<Logins> logins,
     Optional<Program> program,
-    Optional<Integer> clients) {
+    Optional<Integer> clients)
+    implements PoolerReportBuilder.With {
   /**
    * What the process offers to drivers.
    *
@@ -38,15 +41,7 @@ public record PoolerReport(
   }
 
   public PoolerReport with(Optional<Logins> known) {
-    return new PoolerReport(state, hold, known, program, clients);
-  }
-
-  public PoolerReport withProgram(Optional<Program> known) {
-    return new PoolerReport(state, hold, logins, known, clients);
-  }
-
-  public PoolerReport withClients(Optional<Integer> counted) {
-    return new PoolerReport(state, hold, logins, program, counted);
+    return withLogins(known);
   }
 
   /**
@@ -54,7 +49,7 @@ public record PoolerReport(
    * pause.
    */
   public PoolerReport lockedOut() {
-    return holds() ? this : new PoolerReport(State.UNAVAILABLE, hold, logins, program, clients);
+    return holds() ? this : withState(State.UNAVAILABLE);
   }
 
   public enum State {

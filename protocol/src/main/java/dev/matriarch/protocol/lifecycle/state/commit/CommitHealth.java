@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.commit;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.CommitAnswer;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -15,6 +16,7 @@ import java.util.Optional;
  * @param flushed the end of the flushed WAL at the last success
  * @param writtenAt when WAL was last seen to reach the disk
  */
+@RecordBuilder
 public record CommitHealth(
     Duration failingFor,
     Duration untriedFor,
@@ -22,7 +24,8 @@ public record CommitHealth(
     boolean refused,
     Optional<CommitAnswer.Failed> trouble,
     Optional<Lsn> flushed,
-    Duration writtenAt) {
+    Duration writtenAt)
+    implements CommitHealthBuilder.With {
   public static final CommitHealth UNKNOWN =
       new CommitHealth(
           Duration.ZERO,
@@ -47,14 +50,10 @@ public record CommitHealth(
 
   public CommitHealth after(Duration elapsed, boolean trying) {
     var failing = trying || (trouble.isPresent() && !refused);
-    return new CommitHealth(
-        failing ? failingFor.plus(elapsed) : failingFor,
-        !failing && wasHealthy ? untriedFor.plus(elapsed) : untriedFor,
-        wasHealthy,
-        refused,
-        trouble,
-        flushed,
-        writtenAt);
+    return with()
+        .failingFor(failing ? failingFor.plus(elapsed) : failingFor)
+        .untriedFor(!failing && wasHealthy ? untriedFor.plus(elapsed) : untriedFor)
+        .build();
   }
 
   /** Commits of other sessions have reached the disk. */
@@ -81,9 +80,7 @@ public record CommitHealth(
               trouble,
               flushed,
               writtenAt);
-      case CommitAnswer.Failed failed ->
-          new CommitHealth(
-              failingFor, untriedFor, wasHealthy, false, Optional.of(failed), flushed, writtenAt);
+      case CommitAnswer.Failed failed -> with().refused(false).trouble(Optional.of(failed)).build();
     };
   }
 

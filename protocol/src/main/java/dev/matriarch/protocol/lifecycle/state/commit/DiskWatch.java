@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.commit;
 
 import dev.matriarch.protocol.postgres.WalDiskState;
 import dev.matriarch.protocol.postgres.WalSpace;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -13,13 +14,15 @@ import java.util.Optional;
  * @param beganWhileDown whether the last measurement began while PostgreSQL was down or unobserved
  * @param measuredWhileDown whether a measurement that began then has ended
  */
+@RecordBuilder
 public record DiskWatch(
     Optional<WalSpace> space,
     boolean measuring,
     Duration nextAt,
     Optional<Duration> downSince,
     boolean beganWhileDown,
-    boolean measuredWhileDown) {
+    boolean measuredWhileDown)
+    implements DiskWatchBuilder.With {
   static final DiskWatch UNMEASURED =
       new DiskWatch(Optional.empty(), false, Duration.ZERO, Optional.empty(), false, false);
 
@@ -34,11 +37,11 @@ public record DiskWatch(
     var measured = measuredWhileDown && down;
     return !measuring && (now.compareTo(nextAt) >= 0 || (down && !measured))
         ? new DiskWatch(space, true, now.plus(MEASURE_EVERY), since, down, measured)
-        : new DiskWatch(space, measuring, nextAt, since, beganWhileDown, measured);
+        : with().downSince(since).measuredWhileDown(measured).build();
   }
 
   public DiskWatch measured(Optional<WalSpace> found) {
-    return new DiskWatch(found, false, nextAt, downSince, beganWhileDown, beganWhileDown);
+    return with().space(found).measuring(false).measuredWhileDown(beganWhileDown).build();
   }
 
   /** As last measured. A disk that does not answer in time counts as unchanged. */

@@ -9,6 +9,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.ReplayProof;
 import dev.matriarch.protocol.sync.SyncView;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,7 @@ import java.util.Set;
  * @param mismatches the names under which more servers stream than their members report
  * @param settled no change is in progress, and no standby is about to leave the set
  */
+@RecordBuilder
 public record SyncProgress(
     Optional<SyncView.Postgres> waitsFor,
     Optional<Proposal> proposal,
@@ -32,7 +34,8 @@ public record SyncProgress(
     Map<Incarnation, Mismatch> mismatches,
     Proofs proofs,
     boolean settled,
-    Pace pace) {
+    Pace pace)
+    implements SyncProgressBuilder.With {
   public static final SyncProgress NONE =
       new SyncProgress(
           Optional.empty(),
@@ -106,36 +109,30 @@ public record SyncProgress(
   public record Pace(boolean working, Duration beganAt, Duration notBefore) {}
 
   public SyncProgress waitingFor(Optional<SyncView.Postgres> standbys) {
-    return new SyncProgress(
-        standbys, proposal, absences, catchUps, mismatches, proofs, settled, pace);
+    return withWaitsFor(standbys);
   }
 
   public SyncProgress proposing(Optional<Proposal> change) {
-    return new SyncProgress(
-        waitsFor, change, absences, catchUps, mismatches, proofs, settled, pace);
+    return withProposal(change);
   }
 
   public SyncProgress with(Map<Incarnation, Absence> absent, boolean isSettled) {
-    return new SyncProgress(
-        waitsFor, proposal, absent, catchUps, mismatches, proofs, isSettled, pace);
+    return with().absences(absent).settled(isSettled).build();
   }
 
   public SyncProgress with(Pace next) {
-    return new SyncProgress(
-        waitsFor, proposal, absences, catchUps, mismatches, proofs, settled, next);
+    return withPace(next);
   }
 
   public SyncProgress catchingUp(Map<NodeId, CatchUp> standbys) {
-    return new SyncProgress(
-        waitsFor, proposal, absences, standbys, mismatches, proofs, settled, pace);
+    return withCatchUps(standbys);
   }
 
   public SyncProgress mismatching(Map<Incarnation, Mismatch> names) {
-    return new SyncProgress(waitsFor, proposal, absences, catchUps, names, proofs, settled, pace);
+    return withMismatches(names);
   }
 
   public SyncProgress with(Proofs next) {
-    return new SyncProgress(
-        waitsFor, proposal, absences, catchUps, mismatches, next, settled, pace);
+    return withProofs(next);
   }
 }

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.MemberList;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.IncarnationName;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -31,6 +32,7 @@ import java.util.stream.Stream;
  * @param atLook the leader's status when the last local observation ended
  * @param beforeLook the same for the observation before
  */
+@RecordBuilder
 public record HeardMembers(
     SortedMap<NodeId, MemberStatus> all,
     Set<NodeId> witnesses,
@@ -38,7 +40,8 @@ public record HeardMembers(
     Map<NodeId, Tags> tags,
     Map<Incarnation, Position> positions,
     Optional<MemberStatus> atLook,
-    Optional<MemberStatus> beforeLook) {
+    Optional<MemberStatus> beforeLook)
+    implements HeardMembersBuilder.With {
   public static final HeardMembers NOBODY =
       new HeardMembers(
           new TreeMap<>(),
@@ -82,12 +85,12 @@ public record HeardMembers(
     reached.keySet().removeIf(it -> list.hasRemoved(it.node()));
     Stream.of(at.keySet(), tagged.keySet())
         .forEach(it -> it.removeIf(node -> list.hasRemoved(node) && !all.containsKey(node)));
-    return new HeardMembers(all, witnesses, at, tagged, reached, atLook, beforeLook);
+    return with().addresses(at).tags(tagged).positions(reached).build();
   }
 
   /** A local observation has ended. Observations do not overlap. */
   public HeardMembers looked(Optional<MemberStatus> leader) {
-    return new HeardMembers(all, witnesses, addresses, tags, positions, leader, atLook);
+    return with().atLook(leader).beforeLook(atLook).build();
   }
 
   /**

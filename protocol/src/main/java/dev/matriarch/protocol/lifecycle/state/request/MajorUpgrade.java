@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.request;
 
 import dev.matriarch.protocol.record.PreparedUpgrade;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -9,7 +10,9 @@ import java.util.Optional;
  *
  * @param outage only on the leader that converts the data
  */
-public record MajorUpgrade(Optional<Outage> outage, Optional<Pending> pending) {
+@RecordBuilder
+public record MajorUpgrade(Optional<Outage> outage, Optional<Pending> pending)
+    implements MajorUpgradeBuilder.With {
   public static final MajorUpgrade NONE = new MajorUpgrade(Optional.empty(), Optional.empty());
 
   /**
@@ -49,13 +52,5 @@ public record MajorUpgrade(Optional<Outage> outage, Optional<Pending> pending) {
     public Pending with(Activity next, Duration at) {
       return new Pending(data, next, chosenTerm, at);
     }
-  }
-
-  public MajorUpgrade withOutage(Optional<Outage> next) {
-    return new MajorUpgrade(next, pending);
-  }
-
-  public MajorUpgrade withPending(Optional<Pending> next) {
-    return new MajorUpgrade(outage, next);
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.request;
 
 import dev.matriarch.protocol.postgres.Outcome;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -14,12 +15,14 @@ import java.util.Optional;
  * @param drainedAt when the load balancers will have stopped sending new sessions; empty while the
  *     primary still takes them
  */
+@RecordBuilder
 public record PlannedStop(
     Cause cause,
     Optional<Outcome> checkpoint,
     Duration checkpointUntil,
     List<String> transactions,
-    Optional<Duration> drainedAt) {
+    Optional<Duration> drainedAt)
+    implements PlannedStopBuilder.With {
   public static final Outcome.Failed LATE_CHECKPOINT =
       new Outcome.Failed("the checkpoint before the shutdown has not completed in time");
 
@@ -44,20 +47,16 @@ public record PlannedStop(
   }
 
   public PlannedStop with(Outcome ended) {
-    return new PlannedStop(cause, Optional.of(ended), checkpointUntil, transactions, drainedAt);
+    return withCheckpoint(Optional.of(ended));
   }
 
   public PlannedStop with(List<String> oldest) {
-    return new PlannedStop(cause, checkpoint, checkpointUntil, oldest, drainedAt);
-  }
-
-  public PlannedStop withDrainedAt(Optional<Duration> at) {
-    return new PlannedStop(cause, checkpoint, checkpointUntil, transactions, at);
+    return withTransactions(oldest);
   }
 
   /** Continues for another request, which waits for the checkpoint at most until {@code end}. */
   public PlannedStop takenOver(Cause other, Duration end) {
     var until = end.compareTo(checkpointUntil) < 0 ? end : checkpointUntil;
-    return new PlannedStop(other, checkpoint, until, transactions, drainedAt);
+    return with().cause(other).checkpointUntil(until).build();
   }
 }

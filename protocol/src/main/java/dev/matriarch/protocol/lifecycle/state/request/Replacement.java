@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.request;
 
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.Procedure;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -11,7 +12,9 @@ import java.util.Optional;
  * @param procedure that this agent is running
  * @param generation the ID of the data that it has put into place
  */
-public record Replacement(Optional<Procedure> procedure, Stage stage, Optional<Long> generation) {
+@RecordBuilder
+public record Replacement(Optional<Procedure> procedure, Stage stage, Optional<Long> generation)
+    implements ReplacementBuilder.With {
   public static final Replacement NONE =
       new Replacement(Optional.empty(), new Stage.Idle(), Optional.empty());
 
@@ -44,14 +47,6 @@ public record Replacement(Optional<Procedure> procedure, Stage stage, Optional<L
   }
 
   public Replacement in(Stage next) {
-    return new Replacement(procedure, next, generation);
-  }
-
-  public Replacement withProcedure(Optional<Procedure> next) {
-    return new Replacement(next, stage, generation);
-  }
-
-  public Replacement withGeneration(Optional<Long> next) {
-    return new Replacement(procedure, stage, next);
+    return withStage(next);
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.request;
 
 import dev.matriarch.protocol.node.state.Operation;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -13,18 +14,20 @@ import java.util.Optional;
  * @param isHeldBack it waits for the preparation of a {@link PlannedStop}
  * @param failed the last operation that failed since the request
  */
+@RecordBuilder
 public record Restart(
     long id,
     Duration since,
     Duration until,
     Optional<Instant> startedBefore,
     boolean isHeldBack,
-    Optional<Operation> failed) {
+    Optional<Operation> failed)
+    implements RestartBuilder.With {
   public Restart failed(Operation operation) {
-    return new Restart(id, since, until, startedBefore, isHeldBack, Optional.of(operation));
+    return withFailed(Optional.of(operation));
   }
 
   public Restart begun(Duration now) {
-    return new Restart(id, now, until, startedBefore, false, failed);
+    return with().since(now).isHeldBack(false).build();
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -10,13 +11,15 @@ import java.util.Optional;
  * @param starts of a standby that was found stopped
  * @param needed why a background job needs a restart of the standby
  */
+@RecordBuilder
 public record Cures(
     Streak reconnects,
     Streak stops,
     Streak starts,
     Optional<String> needed,
     Check check,
-    Optional<RebuildWait> rebuild) {
+    Optional<RebuildWait> rebuild)
+    implements CuresBuilder.With {
 
   public static final Cures NONE =
       new Cures(
@@ -27,27 +30,11 @@ public record Cures(
     public static final Check NONE = new Check(false, Optional.empty(), Duration.ZERO);
   }
 
-  public Cures withReconnects(Streak next) {
-    return new Cures(next, stops, starts, needed, check, rebuild);
-  }
-
-  public Cures withStops(Streak next) {
-    return new Cures(reconnects, next, starts, needed, check, rebuild);
-  }
-
-  public Cures withStarts(Streak next) {
-    return new Cures(reconnects, stops, next, needed, check, rebuild);
-  }
-
   public Cures needing(Optional<String> why) {
-    return new Cures(reconnects, stops, starts, why, check, rebuild);
+    return withNeeded(why);
   }
 
   public Cures with(Check next) {
-    return new Cures(reconnects, stops, starts, needed, next, rebuild);
-  }
-
-  public Cures withRebuild(Optional<RebuildWait> next) {
-    return new Cures(reconnects, stops, starts, needed, check, next);
+    return withCheck(next);
   }
 }

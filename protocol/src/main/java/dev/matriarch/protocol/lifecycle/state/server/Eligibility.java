@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.model.Position;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -11,12 +12,10 @@ import java.util.Optional;
  * @param refusal why this node must not become the primary; it holds until {@code refusedUntil}
  * @param tenure how far the WAL has reached during the last leadership of this agent
  */
+@RecordBuilder
 public record Eligibility(
-    int crashes,
-    Duration ableAfter,
-    String refusal,
-    Duration refusedUntil,
-    Optional<Tenure> tenure) {
+    int crashes, Duration ableAfter, String refusal, Duration refusedUntil, Optional<Tenure> tenure)
+    implements EligibilityBuilder.With {
   public static final Eligibility FULL =
       new Eligibility(0, Duration.ZERO, "", Duration.ZERO, Optional.empty());
 
@@ -31,16 +30,12 @@ public record Eligibility(
     return Optional.of(refusal).filter(_ -> now.compareTo(refusedUntil) < 0);
   }
 
-  public Eligibility withCrashes(int count) {
-    return new Eligibility(count, ableAfter, refusal, refusedUntil, tenure);
-  }
-
   public Eligibility backOff(Duration until) {
-    return new Eligibility(crashes, until, refusal, refusedUntil, tenure);
+    return withAbleAfter(until);
   }
 
   public Eligibility refused(String why, Duration until) {
-    return new Eligibility(crashes, ableAfter, why, until, tenure);
+    return with().refusal(why).refusedUntil(until).build();
   }
 
   public Optional<Position> reachedFor(int timeline) {
@@ -50,11 +45,10 @@ public record Eligibility(
   public Eligibility reached(int timeline, Position position) {
     return reachedFor(timeline).filter(it -> it.compareTo(position) >= 0).isPresent()
         ? this
-        : new Eligibility(
-            crashes, ableAfter, refusal, refusedUntil, Optional.of(new Tenure(timeline, position)));
+        : withTenure(Optional.of(new Tenure(timeline, position)));
   }
 
   public Eligibility withoutTenure() {
-    return new Eligibility(crashes, ableAfter, refusal, refusedUntil, Optional.empty());
+    return withTenure(Optional.empty());
   }
 }

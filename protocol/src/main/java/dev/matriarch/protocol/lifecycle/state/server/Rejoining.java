@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.timeline.Rejoin;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -10,11 +11,13 @@ import java.util.Optional;
  * @param obstacle why the data directory cannot follow as it is, for operators
  * @param isNewCopy the data was cloned and has not streamed since, so another clone would not help
  */
+@RecordBuilder
 public record Rejoining(
     Optional<Judgement> judgement,
     Optional<String> obstacle,
     boolean isNewCopy,
-    Optional<Stall> stall) {
+    Optional<Stall> stall)
+    implements RejoiningBuilder.With {
   public static final Rejoining UNKNOWN =
       new Rejoining(Optional.empty(), Optional.empty(), false, Optional.empty());
 
@@ -33,29 +36,27 @@ public record Rejoining(
   }
 
   public Rejoining judged(OperationResult.Learned.WalCompared result, Duration now) {
-    return new Rejoining(
-        Optional.of(new Judgement(result.against(), result.rejoin(), now)),
-        result.obstacle(),
-        isNewCopy,
-        stall);
+    return with()
+        .judgement(Optional.of(new Judgement(result.against(), result.rejoin(), now)))
+        .obstacle(result.obstacle())
+        .build();
   }
 
   public Rejoining dataChanged() {
-    return new Rejoining(Optional.empty(), Optional.empty(), isNewCopy, stall);
+    return with().judgement(Optional.empty()).obstacle(Optional.empty()).build();
   }
 
   public Rejoining with(Optional<Stall> next) {
-    return new Rejoining(judgement, obstacle, isNewCopy, next);
+    return withStall(next);
   }
 
   public Rejoining copied() {
-    return new Rejoining(judgement, obstacle, true, Optional.empty());
+    return with().isNewCopy(true).stall(Optional.empty()).build();
   }
 
   /** The fence may have found more WAL than was compared. */
   public Rejoining measured() {
-    return new Rejoining(
-        judgement.filter(it -> it.rejoin() != Rejoin.FOLLOW), obstacle, isNewCopy, stall);
+    return withJudgement(judgement.filter(it -> it.rejoin() != Rejoin.FOLLOW));
   }
 
   /** The standby streams, which refutes any judgement that it cannot. */

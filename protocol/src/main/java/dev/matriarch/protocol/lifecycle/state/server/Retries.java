@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -15,11 +16,13 @@ import java.util.Set;
  *
  * @param followed the last upstream; following a different one does not wait
  */
+@RecordBuilder
 public record Retries(
     Map<Operation, Duration> notBefore,
     Optional<NodeId> followed,
     int failedCopies,
-    int failedRecoveries) {
+    int failedRecoveries)
+    implements RetriesBuilder.With {
   public static final Retries NONE = new Retries(Map.of(), Optional.empty(), 0, 0);
 
   /** The operations that have to wait, for a standby that is to follow {@code upstream}. */
@@ -40,29 +43,25 @@ public record Retries(
   public Retries delay(Operation operation, Duration until) {
     var all = new HashMap<>(notBefore);
     all.put(operation, until);
-    return new Retries(Map.copyOf(all), followed, failedCopies, failedRecoveries);
+    return withNotBefore(Map.copyOf(all));
   }
 
   public Retries allow(Operation operation) {
     var all = new HashMap<>(notBefore);
     all.remove(operation);
-    return new Retries(Map.copyOf(all), followed, failedCopies, failedRecoveries);
+    return withNotBefore(Map.copyOf(all));
   }
 
   public Retries following(NodeId upstream) {
-    return new Retries(notBefore, Optional.of(upstream), failedCopies, failedRecoveries);
+    return withFollowed(Optional.of(upstream));
   }
 
   public Retries copyFailed() {
-    return new Retries(notBefore, followed, failedCopies + 1, failedRecoveries);
+    return withFailedCopies(failedCopies + 1);
   }
 
   /** There is new data, another source, or an operator who asks for a copy. */
   public Retries allowCopy() {
-    return new Retries(notBefore, followed, 0, failedRecoveries).allow(Operation.CLONE);
-  }
-
-  public Retries withFailedRecoveries(int count) {
-    return new Retries(notBefore, followed, failedCopies, count);
+    return withFailedCopies(0).allow(Operation.CLONE);
   }
 }

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.Generation;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -21,6 +22,7 @@ import java.util.Optional;
  * @param ahead see {@link Observation#ahead}
  * @param kept see {@link Observation#kept}
  */
+@RecordBuilder
 public record SeenPostgres(
     Optional<Observation> observed,
     Optional<Observation.Seen> shutDown,
@@ -32,7 +34,8 @@ public record SeenPostgres(
     KnownData data,
     long generation,
     Optional<String> ahead,
-    Optional<KeptWal> kept) {
+    Optional<KeptWal> kept)
+    implements SeenPostgresBuilder.With {
   public static final SeenPostgres NOTHING =
       new SeenPostgres(
           Optional.empty(),
@@ -127,93 +130,34 @@ public record SeenPostgres(
 
   /** Replaces the observation without changing the times. */
   public SeenPostgres with(Optional<Observation> observation) {
-    return new SeenPostgres(
-        observation,
-        shutDown,
-        incarnation,
-        primarySince,
-        silentSince,
-        shuttingDownSince,
-        notStreamingSince,
-        observation.map(it -> data.after(shutDown.orElse(it.seen()))).orElse(data),
-        generation,
-        ahead,
-        kept);
+    return with()
+        .observed(observation)
+        .data(observation.map(it -> data.after(shutDown.orElse(it.seen()))).orElse(data))
+        .build();
   }
 
   public SeenPostgres shutDown(Observation.Seen.Down last) {
-    return new SeenPostgres(
-        observed,
-        Optional.of(last),
-        incarnation,
-        primarySince,
-        silentSince,
-        shuttingDownSince,
-        notStreamingSince,
-        data.after(last),
-        generation,
-        ahead,
-        kept);
+    return with().shutDown(Optional.of(last)).data(data.after(last)).build();
   }
 
   public SeenPostgres with(KnownData known) {
-    return new SeenPostgres(
-        observed,
-        shutDown,
-        incarnation,
-        primarySince,
-        silentSince,
-        shuttingDownSince,
-        notStreamingSince,
-        known,
-        generation,
-        ahead,
-        kept);
+    return withData(known);
   }
 
   /** An operation has ended, so earlier observations are out of date. */
   public SeenPostgres changed() {
-    return new SeenPostgres(
-        Optional.empty(),
-        Optional.empty(),
-        incarnation,
-        primarySince,
-        silentSince,
-        Optional.empty(),
-        notStreamingSince,
-        data,
-        generation,
-        ahead,
-        kept);
+    return with()
+        .observed(Optional.empty())
+        .shutDown(Optional.empty())
+        .shuttingDownSince(Optional.empty())
+        .build();
   }
 
   public SeenPostgres numbered(long id) {
-    return new SeenPostgres(
-        observed,
-        shutDown,
-        Optional.of(id),
-        primarySince,
-        silentSince,
-        shuttingDownSince,
-        notStreamingSince,
-        data,
-        generation,
-        ahead,
-        kept);
+    return withIncarnation(Optional.of(id));
   }
 
   public SeenPostgres exited() {
-    return new SeenPostgres(
-        observed,
-        shutDown,
-        incarnation,
-        Optional.empty(),
-        silentSince,
-        shuttingDownSince,
-        notStreamingSince,
-        data,
-        generation,
-        ahead,
-        kept);
+    return withPrimarySince(Optional.empty());
   }
 }

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.status.server.Rebuilding;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -15,6 +16,7 @@ import java.util.Optional;
  * @param stoppedByAgent whether PostgreSQL is down because this agent stopped it
  * @param stopBegan when the stop began, if the last operation was a stop
  */
+@RecordBuilder
 public record Work(
     long epoch,
     Optional<Operation> busy,
@@ -22,7 +24,8 @@ public record Work(
     Optional<Integer> becomingPrimaryOn,
     boolean stoppedByAgent,
     Optional<Duration> stopBegan,
-    Optional<Rebuilding> rebuilding) {
+    Optional<Rebuilding> rebuilding)
+    implements WorkBuilder.With {
   public static final Work NONE =
       new Work(
           0, Optional.empty(), false, Optional.empty(), false, Optional.empty(), Optional.empty());
@@ -53,12 +56,12 @@ public record Work(
   }
 
   public Work cancel() {
-    return new Work(epoch, busy, true, becomingPrimaryOn, stoppedByAgent, stopBegan, rebuilding);
+    return withCanceled(true);
   }
 
   /** In a pause, PostgreSQL then stays down as if an operator had stopped it. */
   public Work withoutRestart() {
-    return new Work(epoch, busy, canceled, becomingPrimaryOn, false, stopBegan, rebuilding);
+    return withStoppedByAgent(false);
   }
 
   public Work ended() {
@@ -74,21 +77,16 @@ public record Work(
 
   /** The postmaster has exited, which may justify canceling the operation again. */
   public Work nextEpoch() {
-    return new Work(
-        epoch + 1, busy, false, becomingPrimaryOn, stoppedByAgent, stopBegan, rebuilding);
+    return with().epoch(epoch + 1).canceled(false).build();
   }
 
   /** PostgreSQL was observed in a state that does not lead to a new primary by itself. */
   public Work settled(boolean runs) {
     return busy.isPresent()
         ? this
-        : new Work(
-            epoch,
-            busy,
-            canceled,
-            Optional.empty(),
-            stoppedByAgent && !runs,
-            stopBegan,
-            rebuilding);
+        : with()
+            .becomingPrimaryOn(Optional.empty())
+            .stoppedByAgent(stoppedByAgent && !runs)
+            .build();
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -16,18 +17,16 @@ import java.util.Optional;
  * @param headStartEnd while there is no leader: when a preferred member should have won
  * @param stoppedLeader the last leader, from a stop of the cluster until the election after it
  */
+@RecordBuilder
 public record Yielding(
     Optional<NodeId> to,
     Map<NodeId, MemberStatus> observed,
     Optional<String> outage,
     Optional<Duration> headStartEnd,
-    Optional<NodeId> stoppedLeader) {
+    Optional<NodeId> stoppedLeader)
+    implements YieldingBuilder.With {
 
   public static final Yielding NONE =
       new Yielding(
           Optional.empty(), Map.of(), Optional.empty(), Optional.empty(), Optional.empty());
-
-  public Yielding withOutage(Optional<String> why) {
-    return new Yielding(to, observed, why, headStartEnd, stoppedLeader);
-  }
 }

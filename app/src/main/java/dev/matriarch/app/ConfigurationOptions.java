@@ -2,10 +2,10 @@ package dev.matriarch.app;
 
 import dev.matriarch.app.client.Prompt;
 import dev.matriarch.app.configuration.ConfigurationCheck;
-import dev.matriarch.app.generate.GeneratedFile;
 import dev.matriarch.app.generate.SampleConfiguration;
 import dev.matriarch.app.generate.ServerConfiguration;
 import dev.matriarch.app.generate.ThisHost;
+import dev.matriarch.app.setup.folder.PrivateFiles;
 import dev.matriarch.config.source.ConfigurationSource;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -87,7 +87,9 @@ final class ConfigurationOptions {
   }
 
   private static int generated(String text, Path file, CommandLine command) {
-    GeneratedFile.write(text, named(file), command.getOut());
+    named(file)
+        .ifPresentOrElse(
+            it -> PrivateFiles.create(it, text), () -> command.getOut().append(text).flush());
     return CommandLine.ExitCode.OK;
   }
 

@@ -279,8 +279,7 @@ class ArchitectureTest {
     assertThat(
             OURS.stream()
                 .flatMap(it -> it.getAccessesFromSelf().stream())
-                .filter(it ->
-                    (it.getTargetOwner().getSimpleName() + "." + it.getName()).matches(methods))
+                .filter(it -> isTo(it, methods))
                 .map(it -> it.getOriginOwner().getName()))
         .isNotEmpty()
         .allMatch(it -> it.matches("dev\\.matriarch\\.(actors\\.)?(%s)".formatted(callers)));
@@ -370,6 +369,30 @@ class ArchitectureTest {
             "link\\.TicklessScheduler|.*\\.FileDurableStateStore", // once, with the actor system
             "http\\.RestServer", // likewise
             "(app\\.cli|app\\.simulate|testkit)\\..*|.*\\.EtcdStore"));
+  }
+
+  /** The order of write, fsync and rename exists once, where the crash tests replay it. */
+  @Test
+  void onlyAtomicWriterWritesFilesDurably() {
+    onlyCalledBy("\\w*Disk\\.(create|setAccess|rename)", "config\\.file\\.AtomicWriter");
+    onlyCalledBy(
+        "FileChannel\\.force|FileDescriptor\\.sync",
+        // KeptWalFiles copies parts of segments, and publishes them all by one marker.
+        "config\\.file\\.FileDisk.*|postgres\\.wal\\.KeptWalFiles");
+    assertThat(OURS)
+        .as("classes that write a file and rename one, apart from those that move directories")
+        .filteredOn(it -> !it.getPackageName().startsWith("dev.matriarch.postgres.data"))
+        .filteredOn(it -> calls(it, "(Files|SecureDirectoryStream)\\.move"))
+        .noneMatch(
+            it -> calls(it, "Files\\.(write|writeString|newOutputStream|newBufferedWriter)"));
+  }
+
+  private static boolean calls(JavaClass type, String methods) {
+    return type.getAccessesFromSelf().stream().anyMatch(it -> isTo(it, methods));
+  }
+
+  private static boolean isTo(JavaAccess<?> access, String methods) {
+    return (access.getTargetOwner().getSimpleName() + "." + access.getName()).matches(methods);
   }
 
   @Test

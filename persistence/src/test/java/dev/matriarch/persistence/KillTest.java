@@ -5,8 +5,8 @@ import static dev.matriarch.persistence.Samples.SCOPE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.persistence.file.FileDisk;
-import dev.matriarch.persistence.file.FileInUseException;
+import dev.matriarch.config.file.FileDisk;
+import dev.matriarch.config.file.FileInUseException;
 import dev.matriarch.persistence.file.StateFile;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.config.file.FileDisk;
 import dev.matriarch.persistence.VoterStore.Broken;
 import dev.matriarch.persistence.VoterStore.Command;
 import dev.matriarch.persistence.VoterStore.Load;
@@ -16,7 +17,6 @@ import dev.matriarch.persistence.VoterStore.Reply;
 import dev.matriarch.persistence.VoterStore.Save;
 import dev.matriarch.persistence.VoterStore.Saved;
 import dev.matriarch.persistence.file.FailingDisk;
-import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.persistence.plugin.FailingDiskProvider;
 import dev.matriarch.persistence.plugin.HangingDiskProvider;

@@ -1,13 +1,13 @@
 package dev.matriarch.postgres;
 
 import dev.matriarch.config.dynamic.EffectiveLogins;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.fence.FenceRehearsal;
 import dev.matriarch.postgres.fence.StandbyFence;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.PgPass;

@@ -1,12 +1,12 @@
 package dev.matriarch.postgres;
 
 import dev.matriarch.config.dynamic.EffectiveLogins;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.conf.Conninfo;
 import dev.matriarch.postgres.connection.ClientCertificate;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.TlsOptions;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
@@ -52,7 +52,7 @@ public record LibpqLogin(PostgresHost host) {
               .map(ClientCertificate::plainKey)
               .orElse("");
       if (Files.notExists(copy) || !Files.readString(copy).equals(key)) {
-        AtomicWriter.at(copy).ownedBy(OsUser.of(host.dataDir()).switchTo()).replace(key);
+        AtomicWriter.at(copy).ownedBy(OsUser.of(host.dataDir()).fileOwner()).replace(key);
       }
     } catch (CertificateException | IOException e) {
       LOG.warn("could not decrypt the key of role {}: {}", role.username(), e.getMessage());

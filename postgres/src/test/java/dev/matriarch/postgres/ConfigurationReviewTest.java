@@ -3,8 +3,8 @@ package dev.matriarch.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.postgres.conf.PgConf;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.postgres.Outcome;

@@ -9,11 +9,11 @@ import dev.matriarch.postgres.data.BaseBackup;
 import dev.matriarch.postgres.data.InitDb;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.data.SourceWatch;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.LogOffset;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.os.KernelMemory;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessExit;
@@ -176,7 +176,7 @@ public final class PgFixture implements AutoCloseable {
   }
 
   public static void own(Path path) throws IOException {
-    var owner = FileOwner.of(OS_USER);
+    var owner = OsUser.fileOwner(OS_USER);
     if (owner.isPresent()) {
       owner.get().own(path);
     }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.conf.RuntimeDirectories;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.HbaTrial;

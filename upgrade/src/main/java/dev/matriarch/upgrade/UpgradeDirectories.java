@@ -1,12 +1,12 @@
 package dev.matriarch.upgrade;
 
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.DataFlush;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.replacement.DataLayout;
 import dev.matriarch.replacement.StepFailure;

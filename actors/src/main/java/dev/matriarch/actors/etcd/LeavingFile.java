@@ -3,14 +3,13 @@ package dev.matriarch.actors.etcd;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.persistence.file.AtomicFile;
-import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileDisk;
 import dev.matriarch.protocol.etcd.leaving.LeavingNote;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -99,9 +98,7 @@ public final class LeavingFile {
     var members = json.putObject(MEMBERS);
     new TreeMap<>(note.members())
         .forEach((node, address) -> members.put(node.value(), address.format()));
-    var file = new AtomicFile(disk, path);
-
-    file.replace(json.toPrettyString().getBytes(StandardCharsets.UTF_8));
+    AtomicWriter.at(path).replace(json.toPrettyString());
   }
 
   /**

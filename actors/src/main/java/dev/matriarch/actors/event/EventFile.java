@@ -1,7 +1,6 @@
 package dev.matriarch.actors.event;
 
-import dev.matriarch.persistence.file.AtomicFile;
-import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.config.file.AtomicWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -68,7 +67,7 @@ final class EventFile {
     if (appends) {
       Files.write(path, bytes, StandardOpenOption.APPEND, LinkOption.NOFOLLOW_LINKS);
     } else {
-      new AtomicFile(new FileDisk(), path).replace(bytes);
+      AtomicWriter.at(path).replace(bytes);
       storedIds.clear();
       validBytes = 0;
     }

@@ -1,9 +1,8 @@
 package dev.matriarch.actors.link;
 
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.source.MemberListFile;
-import dev.matriarch.persistence.file.AtomicFile;
-import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Endpoint;
@@ -62,7 +61,7 @@ public final class AddressBook {
   private static synchronized void write(MemberListFile file, MemberList list) {
     try {
       if (list.revision() > file.read().revision()) { // the threads start in any order
-        new AtomicFile(new FileDisk(), file.path()).replace(file.encode(list));
+        AtomicWriter.at(file.path()).replace(file.encode(list));
       }
     } catch (IOException e) {
       LOG.warn(

@@ -4,12 +4,12 @@ import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.data.ArchiveReader;
 import dev.matriarch.postgres.data.CrashRecovery;
 import dev.matriarch.postgres.file.ArchiveQueue;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.wal.WalOrigin;
 import dev.matriarch.protocol.backup.Lineage;

@@ -7,6 +7,7 @@ import dev.matriarch.app.tls.Credentials;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.app.tls.RestCertificates;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
 import dev.matriarch.config.settings.RestApiSettings;
@@ -14,8 +15,6 @@ import dev.matriarch.config.source.TlsRequirementFile;
 import dev.matriarch.http.ApiClient;
 import dev.matriarch.http.RestPort;
 import dev.matriarch.http.exchange.TlsOffer;
-import dev.matriarch.persistence.file.AtomicFile;
-import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
@@ -124,8 +123,7 @@ final class RestSecurity {
     if (isRequired == storedRequirement) {
       return;
     }
-    new AtomicFile(new FileDisk(), requirement.path())
-        .replace(TlsRequirementFile.encode(isRequired));
+    AtomicWriter.at(requirement.path()).replace(TlsRequirementFile.encode(isRequired));
     storedRequirement = isRequired;
   }
 

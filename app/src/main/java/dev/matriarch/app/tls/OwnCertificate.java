@@ -1,9 +1,9 @@
 package dev.matriarch.app.tls;
 
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.file.AgentDirectory;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.certificate.HeldCertificate;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -87,7 +87,7 @@ public final class OwnCertificate {
     var agentDir = settings.cluster().dataDir();
     try {
       AgentDirectory.prepare(agentDir);
-      AtomicWriter.at(file).ownedBy(OsUser.of(dataDir).switchTo()).replace(text);
+      AtomicWriter.at(file).ownedBy(OsUser.of(dataDir).fileOwner()).replace(text);
       reloadServers.run();
       return Optional.empty();
     } catch (IOException | UncheckedIOException | IllegalStateException e) {

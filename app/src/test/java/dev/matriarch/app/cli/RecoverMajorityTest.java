@@ -3,7 +3,7 @@ package dev.matriarch.app.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.app.Matriarch;
-import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.config.file.FileDisk;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.protocol.lifecycle.Samples;

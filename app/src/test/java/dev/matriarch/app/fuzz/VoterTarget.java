@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.matriarch.persistence.file.Disk;
+import dev.matriarch.config.file.Disk;
+import dev.matriarch.config.file.FileAccess;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.persistence.file.Stored;
 import dev.matriarch.persistence.file.UnusableFileException;
@@ -140,6 +141,9 @@ final class VoterTarget implements Target {
         public void close() {}
       };
     }
+
+    @Override
+    public void setAccess(Path file, FileAccess access) {}
 
     @Override
     public void rename(Path from, Path to) {

@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.setup.folder.PrivateFiles;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult.Loaded;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -142,14 +141,12 @@ class GeneratedConfigurationTest {
   @Test
   void aFileIsMadeForThisUserAloneAndNoneIsReplaced() throws IOException {
     var file = folder.resolve("etc/node.yml");
-    var out = new PrintWriter(new StringWriter());
-    GeneratedFile.write("name: a\n", Optional.of(file), out);
+    PrivateFiles.create(file, "name: a\n");
 
     assertThat(file).hasContent("name: a");
     assertThat(Files.getPosixFilePermissions(file))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));
-    assertThatThrownBy(() -> GeneratedFile.write("name: b\n", Optional.of(file), out))
-        .hasMessageContaining("exists");
+    assertThatThrownBy(() -> PrivateFiles.create(file, "name: b\n")).hasMessageContaining("exists");
     assertThat(file).hasContent("name: a");
   }
 }

@@ -2,7 +2,6 @@ package dev.matriarch.backup.dump;
 
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.OsUser;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,7 +40,7 @@ public record DumpFiles(Path directory, String name) {
       Files.createDirectory(
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      var owner = FileOwner.of(user.switchTo());
+      var owner = user.fileOwner();
       if (owner.isPresent()) {
         owner.get().own(directory);
       }

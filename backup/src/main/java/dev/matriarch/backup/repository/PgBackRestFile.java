@@ -1,12 +1,12 @@
 package dev.matriarch.backup.repository;
 
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.condition.ConditionCode;
@@ -76,7 +76,7 @@ public final class PgBackRestFile {
                   Runtime.getRuntime().availableProcessors());
       // Until the record is read, the values are those of bootstrap.dcs, which may be outdated.
       if (Files.notExists(path) || (source.isOfRecord() && !Files.readString(path).equals(text))) {
-        AtomicWriter.at(path).ownedBy(OsUser.of(host.dataDir()).switchTo()).replace(text);
+        AtomicWriter.at(path).ownedBy(OsUser.of(host.dataDir()).fileOwner()).replace(text);
       }
       written.set(Optional.of(source));
       problems.report(SUBJECT, Optional.empty());

@@ -3,9 +3,9 @@ package dev.matriarch.backup.repository;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.RestoredFiles;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.model.WalName;
 import java.io.IOException;
@@ -100,7 +100,7 @@ public record StoredConfiguration(
     var file = host.agentDir().resolve(fileName(timeline));
     try {
       AtomicWriter.at(file)
-          .ownedBy(OsUser.of(host.dataDir()).switchTo())
+          .ownedBy(OsUser.of(host.dataDir()).fileOwner())
           .unsynced()
           .replace(JSON.writeValueAsString(this));
       pgBackRest.archive(file);

@@ -10,7 +10,6 @@ import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.data.KeptConfiguration;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.os.OsUser;
@@ -108,7 +107,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   }
 
   private void fill(IntConsumer progress) throws IOException {
-    var owner = FileOwner.of(OsUser.of(host.dataDir()).switchTo());
+    var owner = OsUser.of(host.dataDir()).fileOwner();
     for (var directory : all()) {
       Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(mode()));
       if (owner.isPresent()) {

@@ -1,4 +1,4 @@
-/** Access to files that is safe for root. */
+/** Reading and writing files safely: across a crash, and as root. */
 @NullMarked
 package dev.matriarch.config.file;
 

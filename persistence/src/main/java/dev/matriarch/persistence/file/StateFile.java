@@ -1,5 +1,9 @@
 package dev.matriarch.persistence.file;
 
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.Disk;
+import dev.matriarch.config.file.FileDisk;
+import dev.matriarch.config.file.FileInUseException;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
@@ -23,12 +27,12 @@ public final class StateFile implements Closeable {
 
   private final Path path;
   private final StateDocument document;
-  private final AtomicFile file;
+  private final AtomicWriter file;
   private final Closeable lock;
   private Stored stored;
 
   private StateFile(
-      Path path, StateDocument document, AtomicFile file, Closeable lock, Stored stored) {
+      Path path, StateDocument document, AtomicWriter file, Closeable lock, Stored stored) {
     this.path = path;
     this.document = document;
     this.file = file;
@@ -62,7 +66,7 @@ public final class StateFile implements Closeable {
       var lock = disk.lock(absolute);
       try {
         var document = new StateDocument(absolute, scope, node);
-        var file = new AtomicFile(disk, absolute);
+        var file = writer(disk, absolute);
         var stored = readOrBegin(document, file, node, prefix);
         return new StateFile(absolute, document, file, lock, stored);
       } catch (IOException | RuntimeException e) {
@@ -90,9 +94,14 @@ public final class StateFile implements Closeable {
     }
   }
 
+  /** Its temporary name is not the usual one, so that no cleanup can disturb a vote. */
+  static AtomicWriter writer(Disk disk, Path path) {
+    return AtomicWriter.at(path).on(disk).through(path.getFileName() + ".tmp");
+  }
+
   private static Stored readOrBegin(
-      StateDocument document, AtomicFile file, NodeId node, String prefix) throws IOException {
-    var found = file.read();
+      StateDocument document, AtomicWriter file, NodeId node, String prefix) throws IOException {
+    var found = file.disk().read(file.path());
     var stored = found.isPresent() ? document.decode(found.get()) : fresh(node, prefix);
 
     // Rewrite an existing file too. After a crash or a failed fsync that followed the rename, it

@@ -1,6 +1,6 @@
 package dev.matriarch.persistence.plugin;
 
-import dev.matriarch.persistence.file.FileInUseException;
+import dev.matriarch.config.file.FileInUseException;
 import dev.matriarch.persistence.file.SpaceReserve;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.persistence.file.UnusableFileException;

@@ -1,8 +1,8 @@
 package dev.matriarch.persistence.plugin;
 
 import com.typesafe.config.Config;
-import dev.matriarch.persistence.file.Disk;
-import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.config.file.Disk;
+import dev.matriarch.config.file.FileDisk;
 import dev.matriarch.persistence.file.SpaceReserve;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.protocol.model.NodeId;

@@ -48,9 +48,9 @@ final class CrashReplayTest {
   @Test
   void aTemporaryFileLeftByACrashIsIgnoredAndRemoved() throws IOException {
     var disk = new RecordingDisk(Map.of(FILE, utf8("good"), TEMPORARY, utf8("half wri")));
-    var file = new AtomicFile(disk, FILE);
+    var file = StateFile.writer(disk, FILE);
 
-    assertThat(file.read()).contains(utf8("good"));
+    assertThat(disk.read(FILE)).contains(utf8("good"));
 
     file.replace(utf8("better"));
 
@@ -133,7 +133,7 @@ final class CrashReplayTest {
 
   private static List<Step> replacements() throws IOException {
     var disk = new RecordingDisk(Map.of());
-    var file = new AtomicFile(disk, FILE);
+    var file = StateFile.writer(disk, FILE);
     for (var content : CONTENTS) {
       file.replace(utf8(content));
       disk.acknowledged(content);
@@ -161,9 +161,7 @@ final class CrashReplayTest {
       }
       for (var crashed : CrashedDisks.after(Map.of(), steps.subList(0, length), 1)) {
         var found =
-            new AtomicFile(new RecordingDisk(crashed), FILE)
-                .read()
-                .map(it -> new String(it, StandardCharsets.UTF_8));
+            new RecordingDisk(crashed).read(FILE).map(it -> new String(it, StandardCharsets.UTF_8));
         if (!allowed.contains(found)) {
           surprises.add(found.orElse("nothing"));
         }

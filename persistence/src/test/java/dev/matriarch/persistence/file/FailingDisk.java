@@ -1,5 +1,8 @@
 package dev.matriarch.persistence.file;
 
+import dev.matriarch.config.file.Disk;
+import dev.matriarch.config.file.FileAccess;
+import dev.matriarch.config.file.FileDisk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,6 +74,11 @@ public class FailingDisk implements Disk {
         output.close();
       }
     };
+  }
+
+  @Override
+  public void setAccess(Path file, FileAccess access) throws IOException {
+    disk.setAccess(file, access);
   }
 
   @Override

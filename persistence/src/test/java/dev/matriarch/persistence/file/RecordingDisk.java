@@ -1,5 +1,7 @@
 package dev.matriarch.persistence.file;
 
+import dev.matriarch.config.file.Disk;
+import dev.matriarch.config.file.FileAccess;
 import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -104,6 +106,9 @@ final class RecordingDisk implements Disk {
       public void close() {}
     };
   }
+
+  @Override
+  public void setAccess(Path file, FileAccess access) {}
 
   @Override
   public void rename(Path from, Path to) throws IOException {

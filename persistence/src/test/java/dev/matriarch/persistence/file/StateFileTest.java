@@ -6,6 +6,8 @@ import static dev.matriarch.persistence.Samples.SCOPE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.config.file.FileDisk;
+import dev.matriarch.config.file.FileInUseException;
 import dev.matriarch.persistence.Samples;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterState;

@@ -1,5 +1,7 @@
 package dev.matriarch.postgres.conf;
 
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileAccess;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.GenerationFile;
@@ -287,8 +289,7 @@ public record ConfLocation(Path dataDir, Path directory, Optional<Path> custom) 
       }
     }
     if (directory.startsWith(DEBIAN) && Files.notExists(file(START))) {
-      Files.writeString(file(START), "manual\n");
-      OwnedFile.sync(file(START));
+      AtomicWriter.at(file(START)).with(FileAccess.of("rw-r--r--")).replace("manual\n");
     }
   }
 

@@ -1,7 +1,7 @@
 package dev.matriarch.postgres.data;
 
 import dev.matriarch.config.dynamic.Spool;
-import dev.matriarch.postgres.file.AtomicWriter;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.process.PgBackRestCall;
@@ -54,7 +54,7 @@ public record ArchiveCommand(String text, Path dataDir, OsUser user, Duration ti
     }
     try {
       Files.createSymbolicLink(link, directory);
-      AtomicWriter.at(status).ownedBy(user.switchTo()).unsynced().replace("");
+      AtomicWriter.at(status).ownedBy(user.fileOwner()).unsynced().replace("");
       return run(
           text.replace(Spool.PUSH.options(), Spool.PUSH.bypassOptions()),
           LINK,

@@ -2,7 +2,6 @@ package dev.matriarch.postgres.data;
 
 import dev.matriarch.postgres.conf.RestoreCommandSetting;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.backup.RefusalRules.Copy;
@@ -58,7 +57,7 @@ public record ArchiveReader(Path dataDir, String restoreCommand) {
     try {
       Files.setPosixFilePermissions(outer, PosixFilePermissions.fromString("rwx--x--x"));
       var directory = Files.createDirectory(outer.resolve("pg_wal"));
-      var owner = FileOwner.of(user.switchTo());
+      var owner = user.fileOwner();
       if (owner.isPresent()) {
         owner.get().own(directory);
       }

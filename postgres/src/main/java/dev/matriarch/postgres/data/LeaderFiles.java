@@ -1,8 +1,8 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.OwnedFile;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.settings.PostgresSettings;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.postgres.Outcome;

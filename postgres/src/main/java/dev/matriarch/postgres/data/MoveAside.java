@@ -1,7 +1,7 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.procedure.FinishStep;

@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.data;
 
-import dev.matriarch.postgres.file.AtomicWriter;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,5 +1,7 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.protocol.backup.Inheritance;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.WalName;

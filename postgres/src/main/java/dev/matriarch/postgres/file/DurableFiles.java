@@ -1,7 +1,8 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileDisk;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 
 /** Changes to files that have reached the disk when the call returns. */
@@ -21,11 +21,6 @@ public final class DurableFiles {
     AtomicWriter.at(file).replace(text);
   }
 
-  /** Makes a new file, mode 0600; fails if there is one. The caller syncs the directory. */
-  public static void createPrivate(Path file, String text) throws IOException {
-    AtomicWriter.at(file).writeInPlace(text);
-  }
-
   /** Removes a file if it is there. */
   public static void delete(Path file) throws IOException {
     if (Files.deleteIfExists(file)) {
@@ -34,27 +29,7 @@ public final class DurableFiles {
   }
 
   public static void syncDirectory(Path directory) throws IOException {
-    uninterrupted(() -> {
-      try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-        channel.force(true);
-      }
-    });
-  }
-
-  interface Writing {
-    void run() throws IOException;
-  }
-
-  /** A channel fails in an interrupted thread, but a cancelled operation has to clean up. */
-  static void uninterrupted(Writing writing) throws IOException {
-    var interrupted = Thread.interrupted();
-    try {
-      writing.run();
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    new FileDisk().fsyncDirectory(directory);
   }
 
   public static Path parentOf(Path file) {

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,7 +51,7 @@ public record NewDataDir(Path path, boolean existed, Optional<EmptyWal> wal) {
             "%s does not exist. Create it, or correct postgresql.data_dir.".formatted(parent));
       }
       var mode = PosixFilePermissions.fromString("rwx------");
-      var owner = FileOwner.of(osUser);
+      var owner = OsUser.fileOwner(osUser);
       Files.createDirectory(path, PosixFilePermissions.asFileAttribute(mode));
       if (owner.isPresent()) {
         owner.get().own(path);

@@ -1,12 +1,14 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileAccess;
+import dev.matriarch.config.file.FileDisk;
+import dev.matriarch.config.file.FileOwner;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
@@ -16,7 +18,7 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Writes files that PostgreSQL's user owns, also when the agent is root. */
+/** Chooses the owner and mode of PostgreSQL's files, also when the agent is root. */
 public final class OwnedFile {
   private OwnedFile() {}
 
@@ -37,7 +39,7 @@ public final class OwnedFile {
       return false;
     }
     var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
-    var permissions = EnumSet.copyOf(AtomicWriter.PRIVATE);
+    var permissions = EnumSet.copyOf(FileAccess.PRIVATE.mode());
     if (like.permissions().contains(PosixFilePermission.GROUP_READ)) {
       permissions.add(PosixFilePermission.GROUP_READ);
     }
@@ -58,9 +60,7 @@ public final class OwnedFile {
   }
 
   public static void sync(Path file) throws IOException {
-    try (var channel = FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
-      channel.force(true);
-    }
+    FileDisk.fsync(file);
     syncDirectoryOf(file);
   }
 
@@ -84,7 +84,7 @@ public final class OwnedFile {
   /** As {@link #replace}, but with mode 0600, and also if only the owner or mode differs. */
   public static void replacePrivate(Path file, byte[] text, Path dataDir) throws IOException {
     var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
-    var permissions = AtomicWriter.PRIVATE;
+    var permissions = FileAccess.PRIVATE.mode();
     var isCurrent =
         Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
             && Files.getOwner(file).equals(like.owner())
@@ -107,6 +107,9 @@ public final class OwnedFile {
       throw new ClosedByInterruptException();
     }
     var owner = new FileOwner(like.owner(), like.group());
-    new AtomicWriter(file, Optional.of(owner), permissions, syncs).replace(text);
+    var writer =
+        AtomicWriter.at(file)
+            .with(new FileAccess(Optional.of(owner), Optional.empty(), permissions));
+    (syncs ? writer : writer.unsynced()).replace(text);
   }
 }

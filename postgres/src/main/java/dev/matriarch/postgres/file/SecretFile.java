@@ -1,6 +1,8 @@
 package dev.matriarch.postgres.file;
 
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.password.AcceptedPasswords;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
@@ -38,7 +40,7 @@ public record SecretFile(Path path) implements AutoCloseable {
     var secret = new SecretFile(agentDir.resolve(PREFIX + UUID.randomUUID()));
     OPEN.add(secret.path);
     try {
-      AtomicWriter.at(secret.path).ownedBy(osUser).writeInPlace(text);
+      AtomicWriter.at(secret.path).ownedBy(OsUser.fileOwner(osUser)).writeInPlace(text);
       return secret;
     } catch (IOException e) {
       secret.close();

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.os;
 
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,6 +48,23 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
                     "user '%s' does not exist, and PostgreSQL cannot run as root. Create the user, or change the owner of the data directory %s."
                         .formatted(name, dataDir)));
     return new OsUser(name, Optional.of(name), Optional.of(homeOf(passwd)));
+  }
+
+  /** The owner for this user's files; empty if they stay with the agent's user. */
+  public Optional<FileOwner> fileOwner() throws IOException {
+    return fileOwner(switchTo);
+  }
+
+  /** The user and its primary group. */
+  public static Optional<FileOwner> fileOwner(Optional<String> osUser) throws IOException {
+    if (osUser.isEmpty()) {
+      return Optional.empty();
+    }
+    var names = Path.of("/").getFileSystem().getUserPrincipalLookupService();
+    return Optional.of(
+        new FileOwner(
+            names.lookupPrincipalByName(osUser.get()),
+            names.lookupPrincipalByGroupName(groupOf(osUser.get()))));
   }
 
   /** The environment variables to set when switching to this user. */

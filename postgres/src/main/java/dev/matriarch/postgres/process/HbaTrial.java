@@ -1,8 +1,7 @@
 package dev.matriarch.postgres.process;
 
-import dev.matriarch.postgres.file.AtomicWriter;
-import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
@@ -43,7 +42,7 @@ public record HbaTrial(PgBinaries binaries, OsUser user, Path dataDir, Path conf
     var directory = Files.createTempDirectory("matriarch-hba");
     var file = configDir.resolve(AtomicWriter.UNFINISHED + directory.getFileName());
     try {
-      DurableFiles.createPrivate(file, String.join("\n", lines) + "\n");
+      AtomicWriter.at(file).writeInPlace(String.join("\n", lines) + "\n");
       Files.createDirectory(directory.resolve("global"));
       Files.createDirectory(directory.resolve("pg_notify"));
       Files.createFile(directory.resolve("postgresql.conf"));

@@ -1,6 +1,5 @@
 package dev.matriarch.postgres.process;
 
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.os.ContainerLimits;
 import dev.matriarch.postgres.os.OsUser;
@@ -134,7 +133,7 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     var include = "include %s\n".formatted(ParameterText.quote(configuration.toString()));
     var file = directory.resolve("postgresql.conf");
     Files.writeString(file, include + ParameterText.of(parameters));
-    var owner = FileOwner.of(user.switchTo());
+    var owner = user.fileOwner();
     if (owner.isPresent()) {
       owner.get().own(file);
       owner.get().own(directory);

@@ -1,22 +1,19 @@
 package dev.matriarch.postgres.wal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.matriarch.postgres.file.AtomicWriter;
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.file.DurableFiles;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.protocol.backup.UnarchivedWalRules.KeptFile;
 import dev.matriarch.protocol.model.WalName;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -173,22 +170,12 @@ public record UnarchivedWal(Path dataDir, Path agentDir, Path controlDir) {
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedIOException("canceled");
     }
-    var copy = AtomicWriter.unfinished(directory.resolve(name));
+    var copy = directory.resolve(name);
     try {
-      Files.copy(
-          wal().resolve(name),
-          copy,
-          StandardCopyOption.REPLACE_EXISTING,
-          StandardCopyOption.COPY_ATTRIBUTES,
-          LinkOption.NOFOLLOW_LINKS);
-      try (var file = FileChannel.open(copy, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
-        file.force(true);
-      }
-      return Files.size(Files.move(copy, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE));
+      AtomicWriter.at(copy).copy(wal().resolve(name));
+      return Files.size(copy);
     } catch (NoSuchFileException _) {
       return 0; // as above
-    } finally {
-      Files.deleteIfExists(copy);
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.wal;
 
-import dev.matriarch.postgres.file.AtomicWriter;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.TimelineFiles;
 import dev.matriarch.postgres.process.ControlData;
@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
@@ -216,14 +215,7 @@ public record WalRepair(Path dataDir) {
       setAside(scan.lineage().fileOf(last));
     }
     var path = scan.lineage().fileOf(gap);
-    var copy = AtomicWriter.unfinished(path);
-    Files.copy(
-        path,
-        copy,
-        StandardCopyOption.REPLACE_EXISTING,
-        StandardCopyOption.COPY_ATTRIBUTES,
-        LinkOption.NOFOLLOW_LINKS);
-    Files.move(copy, asideOf(path), StandardCopyOption.ATOMIC_MOVE);
+    AtomicWriter.at(asideOf(path)).unsynced().copy(path);
     var zeros = new byte[WalFormat.PAGE_BYTES_MAX];
     for (var at = gap - segment; at < size; at += zeros.length) {
       SegmentFile.write(path, at, Arrays.copyOf(zeros, (int) Math.min(zeros.length, size - at)));

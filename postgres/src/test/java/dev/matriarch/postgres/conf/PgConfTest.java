@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.connection.SessionSettings;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.process.PgStop;

@@ -7,11 +7,11 @@ import static dev.matriarch.postgres.PgFixture.REPLICATION;
 import static dev.matriarch.postgres.PgFixture.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
 import dev.matriarch.postgres.TestPrograms;
-import dev.matriarch.postgres.file.AtomicWriter;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.protocol.model.Endpoint;

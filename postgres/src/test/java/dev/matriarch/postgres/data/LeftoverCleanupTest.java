@@ -4,9 +4,9 @@ import static dev.matriarch.postgres.PgFixture.OS_USER;
 import static dev.matriarch.postgres.PgFixture.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.PgCommand;

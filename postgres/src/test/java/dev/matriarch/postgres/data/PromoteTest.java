@@ -4,6 +4,7 @@ import static dev.matriarch.postgres.PgFixture.awaitStreaming;
 import static dev.matriarch.postgres.PgFixture.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
 import dev.matriarch.postgres.ServerLogsOnFailure;
@@ -12,7 +13,6 @@ import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.process.RunningPostmaster;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.PgFixture;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;

@@ -3,7 +3,6 @@ package dev.matriarch.postgres.os;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.TestInstance;
-import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +22,7 @@ class PgCommandTest {
     assertThat(group).isNotEqualTo("nobody");
     assertThat(TestInstance.run(nobody, "id", "-gn")).isEqualTo(group);
     var names = Path.of("/").getFileSystem().getUserPrincipalLookupService();
-    assertThat(FileOwner.of(nobody).orElseThrow().group())
+    assertThat(OsUser.fileOwner(nobody).orElseThrow().group())
         .isEqualTo(names.lookupPrincipalByGroupName(group));
   }
 

@@ -1,7 +1,7 @@
 package dev.matriarch.routing.pgbouncer;
 
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.settings.AgentSettings;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.protocol.model.Endpoint;
@@ -156,6 +156,6 @@ public record DatabasesFile(Path path) {
    * it is not synced; after a crash the agent writes it again.
    */
   void write(String text, OsUser user) throws IOException {
-    AtomicWriter.at(path).ownedBy(user.switchTo()).unsynced().replace(text);
+    AtomicWriter.at(path).ownedBy(user.fileOwner()).unsynced().replace(text);
   }
 }

@@ -3,13 +3,13 @@ package dev.matriarch.routing.pgbouncer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.matriarch.config.dynamic.EffectiveLogins;
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.EffectiveHba;
 import dev.matriarch.postgres.conf.PoolerHba;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.protocol.password.LookupLogins;
@@ -260,7 +260,7 @@ public record LoginFiles(Path directory) {
    */
   private static void replace(Path file, String text, OsUser user) throws IOException {
     if (Files.notExists(file) || !read(file).equals(text)) {
-      AtomicWriter.at(file).ownedBy(user.switchTo()).replace(text);
+      AtomicWriter.at(file).ownedBy(user.fileOwner()).replace(text);
     }
   }
 }

@@ -1,20 +1,18 @@
 package dev.matriarch.app.setup.folder;
 
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.file.FileAccess;
 import dev.matriarch.config.file.FileFailure;
+import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.config.file.RootAccess;
-import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.config.file.RootDisk;
 import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.SecureDirectoryStream;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.GroupPrincipal;
-import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
@@ -25,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Files with secrets that are written together: all go to temporary files first, so a full disk or
@@ -33,6 +32,7 @@ import java.util.UUID;
  */
 public final class PrivateFiles {
   private static final String PRIVATE_DIRECTORY = "rwx------";
+  private static final RootDisk DISK = new RootDisk();
 
   private final Map<Path, String> texts = new LinkedHashMap<>();
   private final Set<Path> publicFiles = new HashSet<>();
@@ -56,6 +56,19 @@ public final class PrivateFiles {
     }
   }
 
+  /** Writes a single file, which must not exist. Its new directories are public. */
+  public static void create(Path file, String text) {
+    var path = file.toAbsolutePath();
+    try {
+      RootAccess.createDirectory(path.resolveSibling(""), "rwxr-xr-x");
+      AtomicWriter.at(path).on(DISK).writeInPlace(text);
+    } catch (FileAlreadyExistsException e) {
+      throw new CliFailure(path + " already exists. Specify another file, or move it away.");
+    } catch (IOException e) {
+      throw new CliFailure("could not write %s: %s".formatted(path, FileFailure.reason(e)));
+    }
+  }
+
   public void write() {
     write(Optional.empty());
   }
@@ -68,54 +81,38 @@ public final class PrivateFiles {
   public void write(Optional<GroupPrincipal> readers) {
     var created = new ArrayDeque<Path>();
     try {
-      var staged = new LinkedHashMap<Path, Path>();
+      var files = new LinkedHashMap<AtomicWriter, byte[]>();
       for (var entry : texts.entrySet()) {
-        var directory = entry.getKey().resolve("..").normalize();
+        var directory = parentOf(entry.getKey());
         var mode = publicFiles.contains(entry.getKey()) ? "rwxr-xr-x" : PRIVATE_DIRECTORY;
         createDirectory(directory, mode, created);
-        var temporary = directory.resolve(".new" + UUID.randomUUID());
-        created.push(temporary);
-        try (var open = parent(temporary);
-            var file = create(open, temporary.getFileName())) {
-          Channels.newOutputStream(file).write(entry.getValue().getBytes(StandardCharsets.UTF_8));
-          setAccess(open, temporary.getFileName(), entry.getKey(), readers);
-          file.force(true);
-        }
-        staged.put(temporary, entry.getKey());
+        // Hidden from programs that read all files of a directory, and unique among commands.
+        files.put(
+            AtomicWriter.at(directory.resolve(entry.getKey().getFileName()))
+                .on(DISK)
+                .through(".new" + UUID.randomUUID())
+                .with(access(entry.getKey(), readers)),
+            entry.getValue().getBytes(StandardCharsets.UTF_8));
       }
-      for (var entry : staged.entrySet()) {
-        try (var open = parent(entry.getKey())) {
-          open.move(entry.getKey().getFileName(), open, entry.getValue().getFileName());
-        }
-      }
+      AtomicWriter.replaceTogether(files);
       // Only after all renames, so that a key and its certificate reach the disk together.
-      for (var directory : created.stream().map(it -> it.resolveSibling(".")).distinct().toList()) {
-        DurableFiles.syncDirectory(directory);
+      var names = Stream.concat(texts.keySet().stream(), created.stream());
+      for (var directory : names.map(PrivateFiles::parentOf).distinct().toList()) {
+        DISK.fsyncDirectory(directory);
       }
     } catch (IOException e) {
-      created.forEach(PrivateFiles::delete);
+      created.forEach(PrivateFiles::deleteDirectory);
       throw new CliFailure("could not write the files (%s)".formatted(FileFailure.withFile(e)));
     }
   }
 
-  private static SecureDirectoryStream<Path> parent(Path file) throws IOException {
-    return RootAccess.directory(file.resolve("..").normalize());
+  private static Path parentOf(Path path) {
+    return path.resolve("..").normalize();
   }
 
-  private static FileChannel create(SecureDirectoryStream<Path> directory, Path name)
-      throws IOException {
-    var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    var mode = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-    return (FileChannel) directory.newByteChannel(name, options, mode);
-  }
-
-  private static void delete(Path path) {
-    try (var open = parent(path)) {
-      if (Files.isDirectory(path)) {
-        open.deleteDirectory(path.getFileName());
-      } else {
-        open.deleteFile(path.getFileName());
-      }
+  private static void deleteDirectory(Path path) {
+    try (var open = RootAccess.directory(parentOf(path))) {
+      open.deleteDirectory(path.getFileName());
     } catch (IOException _) {
       // The caller reports the first failure.
     }
@@ -124,31 +121,23 @@ public final class PrivateFiles {
   private static void createDirectory(Path directory, String mode, Deque<Path> created)
       throws IOException {
     if (!Files.isDirectory(directory)) {
-      createDirectory(directory.resolve("..").normalize(), PRIVATE_DIRECTORY, created);
+      createDirectory(parentOf(directory), PRIVATE_DIRECTORY, created);
       RootAccess.createDirectory(directory, mode);
       created.push(directory);
     }
   }
 
-  private void setAccess(
-      SecureDirectoryStream<Path> directory,
-      Path temporary,
-      Path file,
-      Optional<GroupPrincipal> readers)
-      throws IOException {
-    var access =
-        directory.getFileAttributeView(
-            temporary, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+  private FileAccess access(Path file, Optional<GroupPrincipal> readers) throws IOException {
     if (Files.exists(file)) {
       var before = Files.readAttributes(file, PosixFileAttributes.class);
-      access.setOwner(before.owner());
-      access.setGroup(before.group());
-      access.setPermissions(before.permissions());
-    } else if (publicFiles.contains(file)) {
-      access.setPermissions(PosixFilePermissions.fromString("rw-r--r--"));
-    } else if (readers.isPresent()) {
-      access.setGroup(readers.get());
-      access.setPermissions(PosixFilePermissions.fromString("rw-r-----"));
+      var owner = new FileOwner(before.owner(), before.group());
+      return new FileAccess(Optional.of(owner), Optional.of(before.group()), before.permissions());
     }
+    if (publicFiles.contains(file)) {
+      return FileAccess.of("rw-r--r--");
+    }
+    return readers.isEmpty()
+        ? FileAccess.PRIVATE
+        : new FileAccess(Optional.empty(), readers, PosixFilePermissions.fromString("rw-r-----"));
   }
 }

@@ -1,6 +1,5 @@
-package dev.matriarch.persistence.file;
+package dev.matriarch.config.file;
 
-import dev.matriarch.config.file.RootAccess;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,16 +14,15 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The real POSIX file system. */
-public final class FileDisk implements Disk {
+public sealed class FileDisk implements Disk permits RootDisk {
   /**
    * The locks of this process. A POSIX lock is lost when the process closes any descriptor of the
    * file, so a second attempt in this process must not even open it.
@@ -67,8 +65,11 @@ public final class FileDisk implements Disk {
   }
 
   private static FileChannel lockedChannel(Path file, Path path) throws IOException {
+    // Root's commands also get here, in a directory of the agent's user.
+    var disk = RootAccess.isExposed(path) ? new RootDisk() : new FileDisk();
     var channel =
-        open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        disk.open(
+            path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     try {
       if (channel.tryLock() == null) {
         throw new FileInUseException(file, path, "process " + holder(channel));
@@ -87,16 +88,8 @@ public final class FileDisk implements Disk {
     }
   }
 
-  /** Root's commands also get here, in a directory of the agent's user. */
-  private static FileChannel open(Path file, OpenOption... options) throws IOException {
-    var all = new HashSet<>(List.of(options));
-    if (!RootAccess.isExposed(file)) {
-      return FileChannel.open(file, all, only("rw-------"));
-    }
-    all.add(LinkOption.NOFOLLOW_LINKS);
-    try (var directory = RootAccess.directory(file.toAbsolutePath().resolveSibling(""))) {
-      return (FileChannel) directory.newByteChannel(file.getFileName(), all, only("rw-------"));
-    }
+  FileChannel open(Path file, OpenOption... options) throws IOException {
+    return FileChannel.open(file, Set.of(options), only("rw-------"));
   }
 
   private static String holder(FileChannel channel) throws IOException {
@@ -116,8 +109,13 @@ public final class FileDisk implements Disk {
 
   @Override
   public Output create(Path file) throws IOException {
-    var options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    return new Open(FileChannel.open(file, options, only("rw-------")));
+    return new Open(open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
+  }
+
+  @Override
+  public void setAccess(Path file, FileAccess access) throws IOException {
+    access.applyTo(
+        Files.getFileAttributeView(file, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS));
   }
 
   @Override
@@ -132,16 +130,42 @@ public final class FileDisk implements Disk {
 
   @Override
   public void fsyncDirectory(Path directory) throws IOException {
-    try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    uninterrupted(() -> force(directory, StandardOpenOption.READ));
+  }
+
+  /** Makes the content of a file durable, but not its name. Follows no link. */
+  public static void fsync(Path file) throws IOException {
+    force(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
+  }
+
+  private static void force(Path path, OpenOption... options) throws IOException {
+    try (var channel = FileChannel.open(path, options)) {
       channel.force(true);
     }
   }
 
-  static Path parentOf(Path path) {
+  interface Writing {
+    void run() throws IOException;
+  }
+
+  /** A channel fails in an interrupted thread, but a canceled operation has to clean up. */
+  static void uninterrupted(Writing writing) throws IOException {
+    var interrupted = Thread.interrupted();
+    try {
+      writing.run();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** The top directory is its own parent. */
+  public static Path parentOf(Path path) {
     return Optional.ofNullable(path.toAbsolutePath().getParent()).orElse(path.toAbsolutePath());
   }
 
-  private static FileAttribute<Set<PosixFilePermission>> only(String permissions) {
+  static FileAttribute<Set<PosixFilePermission>> only(String permissions) {
     return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
   }
 

@@ -1,4 +1,4 @@
-package dev.matriarch.persistence.file;
+package dev.matriarch.config.file;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -29,6 +29,9 @@ public interface Disk {
 
   /** A new file, readable for this user only; fails if it exists. */
   Output create(Path file) throws IOException;
+
+  /** Follows no link in the place of the file. */
+  void setAccess(Path file, FileAccess access) throws IOException;
 
   /** Renames atomically, replacing an existing file. */
   void rename(Path from, Path to) throws IOException;

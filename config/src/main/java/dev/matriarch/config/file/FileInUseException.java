@@ -1,4 +1,4 @@
-package dev.matriarch.persistence.file;
+package dev.matriarch.config.file;
 
 import java.io.IOException;
 import java.nio.file.Path;

@@ -366,6 +366,7 @@ class ArchitectureTest {
             "|",
             "postgres\\.os\\.Workers",
             "postgres\\.os\\.Priority", // together with a process
+            "config\\.program\\.ProgramRun", // only for commands
             "link\\.TicklessScheduler|.*\\.FileDurableStateStore", // once, with the actor system
             "http\\.RestServer", // likewise
             "(app\\.cli|app\\.simulate|testkit)\\..*|.*\\.EtcdStore"));
@@ -385,6 +386,22 @@ class ArchitectureTest {
         .filteredOn(it -> calls(it, "(Files|SecureDirectoryStream)\\.move"))
         .noneMatch(
             it -> calls(it, "Files\\.(write|writeString|newOutputStream|newBufferedWriter)"));
+  }
+
+  @Test
+  void onlyProgramRunRunsPrograms() {
+    var runner = "config\\.program\\.ProgramRun";
+    onlyCalledBy("ProcessBuilder\\.<init>|Runtime\\.exec|Process\\.waitFor", runner);
+    onlyCalledBy("ProcessBuilder\\.start\\w*", runner + "|postgres\\.os\\.Priority");
+    onlyCalledBy(
+        "Priority\\.startWithout",
+        String.join(
+            "|",
+            "postgres\\.os\\.PgCommand",
+            "app\\.agent\\.Launcher", // needs the agent's environment
+            "postgres\\.guardian\\.Guardian|routing\\.pgbouncer\\..*")); // keep running
+    // These have no timeout.
+    onlyCalledBy("ProgramRun\\.(of|onTerminal)", "app\\.(cli|demo|setup)\\..*|config\\..*");
   }
 
   private static boolean calls(JavaClass type, String methods) {

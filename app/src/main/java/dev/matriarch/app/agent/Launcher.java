@@ -2,6 +2,7 @@ package dev.matriarch.app.agent;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 
+import dev.matriarch.config.program.ProgramRun;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.NativeFunction;
 import dev.matriarch.postgres.os.PgCommand;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -60,13 +60,14 @@ record Launcher(Path program, Optional<Path> file) {
     var command = new ArrayList<>(Priority.leavingAutogroup());
     command.addAll(PgCommand.asUser(Optional.empty(), command("--validate-config")));
     try {
-      var check = Priority.startWithout(new ProcessBuilder(command).redirectErrorStream(true));
+      // With the agent's own directory and environment, which are part of its configuration.
+      var builder = ProgramRun.builder(command).directory(null).redirectErrorStream(true);
+      var check = Priority.startWithout(builder);
       try (var output = check.getInputStream()) {
         // A program whose output is not read stops once the pipe is full.
         var printed = new FutureTask<>(output::readAllBytes);
         BackgroundTask.start("validate", printed);
-        if (!check.waitFor(VALIDATION_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-          check.destroyForcibly();
+        if (!ProgramRun.await(check, VALIDATION_TIMEOUT, _ -> false)) {
           return Optional.of(
               "--validate-config did not finish within %d s. Try again when the host is less busy."
                   .formatted(VALIDATION_TIMEOUT.toSeconds()));

@@ -2,6 +2,7 @@ package dev.matriarch.app.demo;
 
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
+import dev.matriarch.config.program.ProgramRun;
 import dev.matriarch.testkit.AcknowledgedRow;
 import dev.matriarch.testkit.ClusterView;
 import dev.matriarch.testkit.LostRows;
@@ -121,8 +122,7 @@ final class FailoverRound {
 
   private void start(DemoNode node) throws IOException, InterruptedException {
     var program = cluster.directory().resolve("start").toString();
-    var start = new ProcessBuilder(program, node.name()).inheritIO().start();
-    if (start.waitFor() != 0) {
+    if (ProgramRun.onTerminal(List.of(program, node.name())) != 0) {
       throw new CliFailure(program + " " + node.name() + " failed");
     }
   }

@@ -2,6 +2,7 @@ package dev.matriarch.app.demo;
 
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.demo.DemoCluster.DemoNode;
+import dev.matriarch.config.program.ProgramRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -68,12 +69,10 @@ final class NodeProcesses {
     throw new CliFailure("processes of " + node.name() + " could not be killed: " + find(node));
   }
 
-  private static void kill(Set<Long> pids) throws IOException, InterruptedException {
+  private static void kill(Set<Long> pids) throws IOException {
     var command =
         Stream.concat(Stream.of("kill", "-KILL"), pids.stream().map(String::valueOf)).toList();
-    var kill = new ProcessBuilder(command).redirectErrorStream(true).start();
-    kill.getInputStream().readAllBytes();
-    kill.waitFor();
+    var _ = ProgramRun.of(ProgramRun.builder(command), "");
   }
 
   /**

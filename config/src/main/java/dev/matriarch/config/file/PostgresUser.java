@@ -2,8 +2,9 @@ package dev.matriarch.config.file;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.File;
+import dev.matriarch.config.program.ProgramRun;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -61,16 +62,8 @@ public final class PostgresUser {
   /** Empty if the command fails. */
   static Optional<byte[]> output(List<String> command) {
     try {
-      var process =
-          new ProcessBuilder(command)
-              .directory(new File("/"))
-              .redirectInput(new File("/dev/null"))
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      try (var out = process.getInputStream()) {
-        return Optional.of(out.readAllBytes())
-            .filter(_ -> process.onExit().join().exitValue() == 0);
-      }
+      var run = ProgramRun.of(ProgramRun.builder(command).redirectError(Redirect.DISCARD), "");
+      return Optional.of(run).filter(ProgramRun::succeeded).map(ProgramRun::bytes);
     } catch (IOException _) {
       return Optional.empty();
     }

@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.guardian;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.matriarch.config.program.ProgramRun;
 import dev.matriarch.postgres.file.LogOffset;
 import dev.matriarch.postgres.file.ServerLogTail;
 import dev.matriarch.postgres.os.HostClock;
@@ -10,7 +11,6 @@ import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.os.ProcessExit;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.protocol.postgres.ServerLog;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -371,9 +371,7 @@ public final class Guardian implements AutoCloseable {
     }
     argv.addAll(arguments);
     var builder =
-        new ProcessBuilder(argv)
-            .directory(new File("/"))
-            .redirectInput(new File("/dev/null"))
+        ProgramRun.builder(argv)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(home.log().toFile()))
             .redirectErrorStream(true);
     builder.environment().clear();

@@ -2,6 +2,7 @@ package dev.matriarch.postgres.os;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.program.ProgramRun;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -14,14 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs a program to completion, optionally as PostgreSQL's user.
+ * Runs a program for the agent, with a timeout and bounded output, optionally as PostgreSQL's user.
  *
  * <p>An interrupt of the calling thread kills the program and its descendants.
  *
@@ -134,8 +134,7 @@ public record PgCommand(
       Duration timeout, Listener listener, Predicate<ProcessHandle> mayContinue, Redirect output) {
     var command = new ArrayList<>(Priority.leavingAutogroup());
     command.addAll(asUser(osUser, argv));
-    var builder =
-        new ProcessBuilder(command).directory(Path.of("/").toFile()).redirectOutput(output);
+    var builder = ProgramRun.builder(command).redirectOutput(output);
     builder.environment().keySet().removeIf(AgentVariables::contains);
     builder.environment().put("LC_ALL", "C");
     // libpq gives up on TLS if it may not look for a certificate in the home directory.
@@ -146,7 +145,6 @@ public record PgCommand(
     Process process;
     try {
       process = Priority.startWithout(builder);
-      process.getOutputStream().close();
     } catch (IOException e) {
       return new Result.NotRun("could not run %s: %s".formatted(argv.getFirst(), e.getMessage()));
     }
@@ -165,13 +163,7 @@ public record PgCommand(
                     stdout));
     var err = BackgroundTask.start("stderr", () -> listen(process, listener, stderr));
     try {
-      boolean ended;
-      do {
-        ended = process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS);
-      } while (!ended && mayContinue.test(process.toHandle()));
-      if (!ended) {
-        end(process);
-      }
+      var ended = ProgramRun.await(process, timeout, mayContinue);
       out.join(Duration.ofSeconds(5));
       err.join(Duration.ofSeconds(5));
       if (!ended) {
@@ -181,7 +173,6 @@ public record PgCommand(
       return new Result.Exited(
           code, stdout.joined(), code == 0 ? stderr.joined() : lastOutput(stderr, stdout));
     } catch (InterruptedException e) {
-      end(process);
       awaitAll(err);
       Thread.currentThread().interrupt();
       return new Result.NotRun("canceled: " + argv.getFirst());
@@ -235,18 +226,6 @@ public record PgCommand(
         .findFirst()
         .map(it -> QUOTED_LINE.matcher(it).replaceAll("$1"))
         .orElse(SILENT);
-  }
-
-  /**
-   * Kills the process tree and waits for it, because the caller may delete its files next. Parents
-   * go first, or a script would continue with its next command.
-   */
-  private static void end(Process process) {
-    var all = Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
-    all.forEach(ProcessHandle::destroyForcibly);
-    for (var handle : all) {
-      handle.onExit().completeOnTimeout(handle, END_WAIT.toMillis(), TimeUnit.MILLISECONDS).join();
-    }
   }
 
   /** Returns whether the stream was read to its end. */

@@ -1,13 +1,14 @@
 package dev.matriarch.routing.pgbouncer;
 
+import dev.matriarch.config.program.ProgramRun;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.os.Priority;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
-import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,7 +59,8 @@ public final class Console implements AutoCloseable {
 
   /** Returns before the login has finished; a failed one shows at the first command. */
   public Console(List<String> command) throws IOException {
-    var builder = new ProcessBuilder(command).directory(new File("/")).redirectErrorStream(true);
+    var builder =
+        ProgramRun.builder(command).redirectInput(Redirect.PIPE).redirectErrorStream(true);
     psql = Priority.startWithout(withOwnEnvironment(builder));
     BackgroundTask.start("pgbouncer-console", this::read);
   }

@@ -1,8 +1,8 @@
 package dev.matriarch.routing.pgbouncer;
 
+import dev.matriarch.config.program.ProgramRun;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Priority;
-import java.io.File;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -56,9 +56,7 @@ record HoldFile(Path path, Path script) {
     command.addAll(psql);
     var _ =
         Priority.startWithout(
-            Console.withOwnEnvironment(new ProcessBuilder(command))
-                .directory(new File("/"))
-                .redirectInput(new File("/dev/null"))
+            Console.withOwnEnvironment(ProgramRun.builder(command))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectErrorStream(true));
   }

@@ -1,8 +1,10 @@
 package dev.matriarch.app.cli.settings;
 
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.config.program.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -32,10 +34,7 @@ public record Editor(String command) {
   public void edit(Path file) {
     try {
       var status =
-          new ProcessBuilder("sh", "-c", command + " \"$1\"", "sh", file.toString())
-              .inheritIO()
-              .start()
-              .waitFor();
+          ProgramRun.onTerminal(List.of("sh", "-c", command + " \"$1\"", "sh", file.toString()));
       if (status != 0) {
         throw new CliFailure(
             "the editor exited with status %d; nothing was changed. Set EDITOR to use another editor."

@@ -1,10 +1,11 @@
 package dev.matriarch.app.cli.top;
 
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.config.program.ProgramRun;
 import java.io.Console;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
+import java.lang.ProcessBuilder.Redirect;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,9 +78,9 @@ final class Terminal implements AutoCloseable {
     var command = new ArrayList<>(List.of("stty"));
     command.addAll(List.of(arguments));
     try {
-      var process =
-          new ProcessBuilder(command).redirectInput(ProcessBuilder.Redirect.INHERIT).start();
-      return new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
+      return ProgramRun.of(ProgramRun.builder(command).redirectInput(Redirect.INHERIT), "")
+          .output()
+          .strip();
     } catch (IOException e) {
       throw new CliFailure("could not run stty (from coreutils): " + e.getMessage());
     }

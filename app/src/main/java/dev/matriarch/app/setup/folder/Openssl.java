@@ -3,6 +3,7 @@ package dev.matriarch.app.setup.folder;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.tls.Certificates;
 import dev.matriarch.config.file.FileFailure;
+import dev.matriarch.config.program.ProgramRun;
 import dev.matriarch.config.yaml.ListenAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -169,6 +170,9 @@ public final class Openssl {
     var command = Stream.concat(Stream.of("openssl"), Stream.of(arguments.split(" "))).toList();
     ProgramRun.of(command, work)
         .orElseThrow(() -> new CliFailure("could not run openssl. Install the package openssl."))
-        .requireSuccess();
+        .failure()
+        .ifPresent(it -> {
+          throw new CliFailure(it);
+        });
   }
 }

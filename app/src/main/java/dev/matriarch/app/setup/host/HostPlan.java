@@ -4,10 +4,10 @@ import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.setup.folder.DirectoryEntries;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.folder.PrivateFiles;
-import dev.matriarch.app.setup.folder.ProgramRun;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.file.PostgresUser;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.program.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -182,7 +182,7 @@ public final class HostPlan {
   /** The output of a command that changes nothing; empty if it fails. */
   public static Optional<String> ask(String... command) {
     return ProgramRun.of(List.of(command), Path.of("/"))
-        .filter(it -> it.status() == 0)
+        .filter(ProgramRun::succeeded)
         .map(it -> it.output().strip());
   }
 
@@ -199,6 +199,9 @@ public final class HostPlan {
         .orElseThrow(() ->
             new CliFailure(
                 "could not run %s. Check that it is installed.".formatted(command.getFirst())))
-        .requireSuccess();
+        .failure()
+        .ifPresent(it -> {
+          throw new CliFailure(it);
+        });
   }
 }

@@ -1,16 +1,12 @@
 package dev.matriarch.app.setup.host;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.file.PostgresUser;
 import dev.matriarch.config.file.RootAccess;
-import java.io.File;
+import dev.matriarch.config.program.ProgramRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -50,23 +46,14 @@ public final class PostgresShell {
   public static String run(String task, String script, String input, List<String> arguments) {
     var command = Stream.concat(Stream.of("sh", "-c", script, "sh"), arguments.stream()).toList();
     try {
-      var process =
-          new ProcessBuilder(RootAccess.isRoot() ? PostgresUser.command(command) : command)
-              .directory(new File("/"))
-              .start();
-      var errors =
-          CompletableFuture.supplyAsync(
-              () -> process.errorReader(UTF_8).lines().collect(Collectors.joining("\n")));
-      try (var in = process.outputWriter(UTF_8)) {
-        in.write(input);
-      } catch (IOException _) {
-        // The script has ended, and its own message says why.
+      var run =
+          ProgramRun.of(
+              ProgramRun.builder(RootAccess.isRoot() ? PostgresUser.command(command) : command),
+              input);
+      if (!run.succeeded()) {
+        throw new CliFailure("could not %s: %s".formatted(task, run.errors()));
       }
-      var output = new String(process.getInputStream().readAllBytes(), UTF_8);
-      if (process.onExit().join().exitValue() != 0) {
-        throw new CliFailure("could not %s: %s".formatted(task, errors.join()));
-      }
-      return output;
+      return run.output();
     } catch (IOException e) {
       throw new CliFailure("could not %s: %s".formatted(task, e.getMessage()));
     }

@@ -152,7 +152,7 @@ record AccessControl(RestPort port, Supplier<List<String>> members) {
     return allowlist.hosts().stream()
             .anyMatch(it ->
                 switch (it) {
-                  case AllowedHost.Network network -> network.contains(caller);
+                  case AllowedHost.Network(var subnet) -> subnet.contains(caller);
                   case AllowedHost.Named(var name) -> addresses(name).anyMatch(caller::equals);
                 })
         || (allowlist.members() && isMember(caller));

@@ -1,6 +1,7 @@
 package dev.matriarch.app.generate;
 
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.protocol.postgres.UpstreamSettingText;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLDecoder;
@@ -8,16 +9,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Connection parameters as in libpq: a connection string, with defaults from environment variables.
  */
 public record Dsn(Map<String, String> words) {
-  private static final Pattern PAIR =
-      Pattern.compile(
-          "\\s*(\\w+)\\s*=\\s*(?:'((?:[^'\\\\]|\\\\.)*)'|((?:[^\\s'\\\\]|\\\\.)*))(?=\\s|$)");
-
   private static final Map<String, String> VARIABLES =
       Map.of(
           "host", "PGHOST",
@@ -44,18 +40,15 @@ public record Dsn(Map<String, String> words) {
   }
 
   private static Map<String, String> ofPairs(String text) {
-    var words = new HashMap<String, String>();
-    var pairs = PAIR.matcher(text);
-    var end = 0;
-    while (pairs.find() && pairs.start() == end) {
-      var value = Optional.ofNullable(pairs.group(2)).orElseGet(() -> pairs.group(3));
-      words.put(pairs.group(1), value.replaceAll("\\\\(.)", "$1"));
-      end = pairs.end();
-    }
-    if (!text.substring(end).isBlank()) {
+    try {
+      var words = UpstreamSettingText.parse(text);
+      if (!words.keySet().stream().allMatch(it -> it.matches("\\w+"))) {
+        throw notOne();
+      }
+      return words;
+    } catch (IllegalArgumentException _) {
       throw notOne();
     }
-    return words;
   }
 
   private static Map<String, String> ofUrl(String text) {

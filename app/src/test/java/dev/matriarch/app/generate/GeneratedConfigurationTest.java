@@ -133,6 +133,9 @@ class GeneratedConfigurationTest {
         .containsEntry("password", "a +b")
         .containsEntry("dbname", "x")
         .containsEntry("sslmode", "require");
+    assertThat(Dsn.of("password=a\u3000b", Map.of()).word("password")).contains("a\u3000b");
+    assertThatThrownBy(() -> Dsn.of("jdbc:postgresql://db1/x?user=me", Map.of()))
+        .isInstanceOf(CliFailure.class);
     assertThatThrownBy(() -> Dsn.of("secret", Map.of()))
         .isInstanceOf(CliFailure.class)
         .hasMessageNotContaining("secret");

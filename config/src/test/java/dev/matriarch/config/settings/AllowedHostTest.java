@@ -26,7 +26,7 @@ class AllowedHostTest {
   void aNetworkHasTheAddressesThatBeginLikeIt(String network, String address, boolean expected) {
     assertThat(AllowedHost.parse(network))
         .hasValueSatisfying(it ->
-            assertThat(((AllowedHost.Network) it).contains(InetAddress.ofLiteral(address)))
+            assertThat(((AllowedHost.Network) it).subnet().contains(InetAddress.ofLiteral(address)))
                 .isEqualTo(expected));
   }
 

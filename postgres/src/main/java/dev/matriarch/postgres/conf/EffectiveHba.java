@@ -6,6 +6,7 @@ import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.Subnet;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

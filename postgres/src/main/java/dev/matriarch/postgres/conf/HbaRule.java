@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.conf;
 
-import java.math.BigInteger;
+import dev.matriarch.config.settings.Subnet;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -104,7 +104,7 @@ record HbaRule(
                 fields.subList(3, method),
                 fields.subList(method, fields.size())))
         .filter(it -> METHODS.contains(it.method()))
-        .filter(it -> it.mask().isPresent() || it.isSymbolic());
+        .filter(it -> it.subnet().isPresent() || it.isSymbolic());
   }
 
   String method() {
@@ -135,7 +135,7 @@ record HbaRule(
   boolean isRemote() {
     return TCP_TYPES.contains(type)
         && !Set.of("samehost", "localhost").contains(address.getFirst())
-        && network().filter(InetAddress::isLoopbackAddress).isEmpty();
+        && subnet().filter(it -> it.address().isLoopbackAddress()).isEmpty();
   }
 
   Match matches(Attempt attempt) {
@@ -204,10 +204,7 @@ record HbaRule(
         default -> Match.MAYBE;
       };
     }
-    var network = network().orElseThrow();
-    return Match.of(
-        network.getAddress().length == from.getAddress().length
-            && bits(network).xor(bits(from)).and(mask().orElseThrow()).signum() == 0);
+    return Match.of(subnet().orElseThrow().contains(from));
   }
 
   /** Whether the address is absent, a keyword or a host name. */
@@ -215,27 +212,12 @@ record HbaRule(
     return address.isEmpty() || (address.size() == 1 && !address.getFirst().contains("/"));
   }
 
-  Optional<InetAddress> network() {
-    return address.stream().findFirst().flatMap(it -> literal(it.replaceFirst("/.*", "")));
-  }
-
-  Optional<BigInteger> mask() {
+  Optional<Subnet> subnet() {
     if (address.size() == 2) {
-      return literal(address.getLast()).map(HbaRule::bits);
+      return literal(address.getFirst())
+          .flatMap(it -> literal(address.getLast()).map(mask -> new Subnet(it, Subnet.bits(mask))));
     }
-    return network()
-        .flatMap(network -> {
-          var all = network.getAddress().length * Byte.SIZE;
-          return Optional.of(unquoted(address.getFirst()).replaceFirst(".*?/", ""))
-              .filter(it -> it.matches("[0-9]{1,3}"))
-              .map(it -> all - Integer.parseInt(it))
-              .filter(free -> free >= 0)
-              .map(free -> BigInteger.ONE.negate().shiftLeft(free));
-        });
-  }
-
-  static BigInteger bits(InetAddress address) {
-    return new BigInteger(1, address.getAddress());
+    return address.stream().findFirst().flatMap(it -> Subnet.parse(unquoted(it), HbaRule::literal));
   }
 
   /** Empty for a host name. Java would take an IPv4-mapped address for an IPv4 address. */

@@ -2,6 +2,7 @@ package dev.matriarch.postgres.conf;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.matriarch.config.settings.Subnet;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -196,10 +197,9 @@ public record PoolerHba(List<String> lines, List<Gap> gaps) {
               // The C library reads a leading zero as octal, and Java does not.
               default ->
                   rule
-                      .network()
+                      .subnet()
                       .filter(_ ->
                           rule.address().stream().noneMatch(it -> it.matches("(\"?|.*\\.)0\\d.*")))
-                      .flatMap(network -> rule.mask().map(it -> new Subnet(network, it)))
                       .stream();
             });
     return new Field(subnets, subnets.isEmpty() ? List.of(written) : List.of());

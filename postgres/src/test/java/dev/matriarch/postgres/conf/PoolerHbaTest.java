@@ -3,6 +3,7 @@ package dev.matriarch.postgres.conf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.RoutingKeys;
+import dev.matriarch.config.settings.Subnet;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;

@@ -22,6 +22,15 @@ public final class UpstreamSettingText {
     this.text = text;
   }
 
+  /**
+   * The values by keyword.
+   *
+   * @throws IllegalArgumentException if the text is malformed; the message may quote a part of it
+   */
+  public static Map<String, String> parse(String conninfo) {
+    return new UpstreamSettingText(conninfo).values();
+  }
+
   /** The name by which the standby is known to its upstream. */
   static Optional<String> applicationName(String conninfo) {
     return value(conninfo, "application_name").or(() -> nameOfService(conninfo));
@@ -40,7 +49,7 @@ public final class UpstreamSettingText {
 
   private static Optional<String> value(String conninfo, String keyword) {
     try {
-      return Optional.ofNullable(new UpstreamSettingText(conninfo).values().get(keyword));
+      return Optional.ofNullable(parse(conninfo).get(keyword));
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
@@ -48,7 +57,7 @@ public final class UpstreamSettingText {
 
   public static Optional<Endpoint> endpoint(String conninfo) {
     try {
-      var values = new UpstreamSettingText(conninfo).values();
+      var values = parse(conninfo);
       var port = Integer.parseInt(values.getOrDefault("port", DEFAULT_PORT));
       return Optional.ofNullable(values.get("host"))
           .filter(host -> host.indexOf(',') < 0)
@@ -60,7 +69,7 @@ public final class UpstreamSettingText {
 
   /** The options that secure the connection, without those that have libpq's default. */
   public static Map<String, String> tlsOptions(String conninfo) {
-    var values = new UpstreamSettingText(conninfo).values();
+    var values = parse(conninfo);
     values
         .keySet()
         .removeIf(it ->
@@ -84,7 +93,7 @@ public final class UpstreamSettingText {
 
   private String keyword() {
     var from = at;
-    while (peek() != '=' && !Character.isWhitespace(peek()) && !atEnd()) {
+    while (peek() != '=' && !atSpace() && !atEnd()) {
       at++;
     }
     var keyword = text.substring(from, at);
@@ -99,7 +108,7 @@ public final class UpstreamSettingText {
 
   private String bare() {
     var value = new StringBuilder();
-    while (!atEnd() && !Character.isWhitespace(peek())) {
+    while (!atEnd() && !atSpace()) {
       value.append(next());
     }
     return value.toString();
@@ -129,9 +138,14 @@ public final class UpstreamSettingText {
   }
 
   private void skipSpace() {
-    while (!atEnd() && Character.isWhitespace(peek())) {
+    while (!atEnd() && atSpace()) {
       at++;
     }
+  }
+
+  /** As in libpq, only ASCII characters separate. */
+  private boolean atSpace() {
+    return " \t\n\013\f\r".indexOf(peek()) >= 0;
   }
 
   private char peek() {

@@ -6,12 +6,13 @@ import dev.matriarch.app.client.ClusterName;
 import dev.matriarch.app.client.Consent;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.app.table.ResultOption;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.response.UpgradeReport;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -116,12 +117,7 @@ public final class UpgradeCommand extends ChangeCommand {
   }
 
   private long seconds(String text) {
-    var parts = Pattern.compile("(\\d{1,5}) ?(s|min|h|)").matcher(text);
-    var seconds =
-        !parts.matches()
-            ? 0
-            : Long.parseLong(parts.group(1))
-                * Map.of("min", 60, "h", 3600).getOrDefault(parts.group(2), 1);
+    long seconds = Quantity.duration(text).map(Duration::toSeconds).orElse(0L);
     if (seconds < 1 || seconds > UpgradeRequest.Options.OUTAGE_SECONDS_MAX) {
       throw new ParameterException(
           spec.commandLine(),

@@ -17,6 +17,7 @@ import dev.matriarch.app.setup.install.MemberInstall;
 import dev.matriarch.app.setup.recovery.FromBackupOptions;
 import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.config.SettingsWarnings;
+import dev.matriarch.config.settings.Subnet;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.status.etcd.EtcdSpace;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -198,14 +199,7 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   private static void requireNetwork(String text) {
-    var parts = text.split("/", -1);
-    var isValid =
-        parts.length == 2
-            && parts[1].matches("0|[1-9]\\d{0,2}")
-            && ListenAddress.literal(parts[0])
-                .filter(it -> Integer.parseInt(parts[1]) <= it.getAddress().length * Byte.SIZE)
-                .isPresent();
-    if (!isValid) {
+    if (Subnet.parse(text, ListenAddress::literal).isEmpty() || text.matches(".*/0\\d+")) {
       throw new CliFailure(
           "--clients: \"%s\" is not a network. Use the form ADDRESS/BITS, such as 10.1.0.0/16."
               .formatted(text));

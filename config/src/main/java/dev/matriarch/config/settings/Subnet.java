@@ -1,4 +1,4 @@
-package dev.matriarch.postgres.conf;
+package dev.matriarch.config.settings;
 
 import java.math.BigInteger;
 import java.net.Inet4Address;
@@ -6,6 +6,8 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -15,6 +17,24 @@ public record Subnet(InetAddress address, BigInteger mask) {
     return new Subnet(
         address,
         BigInteger.ONE.negate().shiftLeft(address.getAddress().length * Byte.SIZE - prefix));
+  }
+
+  /**
+   * Reads CIDR notation, such as {@code 10.1.0.0/16}.
+   *
+   * @param literal reads the address; programs differ in the forms that they accept
+   */
+  public static Optional<Subnet> parse(
+      String text, Function<String, Optional<InetAddress>> literal) {
+    var parts = text.split("/", -1);
+    if (parts.length != 2 || !parts[1].matches("\\d{1,3}")) {
+      return Optional.empty();
+    }
+    var prefix = Integer.parseInt(parts[1]);
+    return literal
+        .apply(parts[0])
+        .filter(it -> prefix <= it.getAddress().length * Byte.SIZE)
+        .map(it -> of(it, prefix));
   }
 
   /**
@@ -34,7 +54,16 @@ public record Subnet(InetAddress address, BigInteger mask) {
     return new Subnet(address, BigInteger.ONE.negate());
   }
 
-  boolean isInside(Subnet larger) {
+  public boolean contains(InetAddress other) {
+    return other.getAddress().length == address.getAddress().length
+        && bits(other).xor(bits(address)).and(mask).signum() == 0;
+  }
+
+  public static BigInteger bits(InetAddress address) {
+    return new BigInteger(1, address.getAddress());
+  }
+
+  public boolean isInside(Subnet larger) {
     return !mask.equals(larger.mask)
         && mask.and(larger.mask).equals(larger.mask)
         && new Subnet(address, larger.mask).text().equals(larger.text());
@@ -44,8 +73,8 @@ public record Subnet(InetAddress address, BigInteger mask) {
    * The address and the mask. PgBouncer would never match an address that has bits outside its
    * mask.
    */
-  String text() {
-    return text(HbaRule.bits(address).and(mask)) + " " + text(mask);
+  public String text() {
+    return text(bits(address).and(mask)) + " " + text(mask);
   }
 
   private String text(BigInteger bits) {

@@ -54,6 +54,7 @@
     <jackson.version>2.23.1</jackson.version>
     <postgresql.version>42.7.15</postgresql.version>
     <picocli.version>4.7.7</picocli.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
@@ -131,6 +132,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.github.java-diff-utils</groupId>
+        <artifactId>java-diff-utils</artifactId>
+        <version>${java-diff-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

@@ -2,7 +2,7 @@ package dev.matriarch.http;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.settings.RestApiSettings.Login;
 import dev.matriarch.http.client.RequestFailure;
 import dev.matriarch.http.client.RestClient;
@@ -32,7 +32,6 @@ public final class ApiClient implements AutoCloseable {
   public static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private static final long BODY_BYTES_MAX = 4 << 20;
-  private static final JsonMapper MAPPER = new JsonMapper();
 
   /** The result of a call. */
   public sealed interface Reply {
@@ -187,7 +186,7 @@ public final class ApiClient implements AutoCloseable {
 
   private static Reply reply(HttpResponse<String> response) {
     try {
-      return new Reply.Answered(response.statusCode(), MAPPER.readTree(response.body()));
+      return new Reply.Answered(response.statusCode(), PlainJson.MAPPER.readTree(response.body()));
     } catch (JsonProcessingException _) {
       return new Reply.NotJson(response.statusCode(), response.body());
     }

@@ -1,8 +1,6 @@
 package dev.matriarch.replacement;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.protocol.model.NodeId;
@@ -26,11 +24,6 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
       "its data_checksums setting differs from the leader's.";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final JsonMapper JSON =
-      JsonMapper.builder()
-          .addModule(new Jdk8Module())
-          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-          .build();
 
   public static MemberFacts of(PostgresHost host) throws IOException {
     var checksums =
@@ -41,7 +34,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
   }
 
   public String json() throws IOException {
-    return JSON.writeValueAsString(this);
+    return PlainJson.MAPPER.writeValueAsString(this);
   }
 
   /** Asks all other reachable members that have data, and fails if one does not report. */
@@ -59,7 +52,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
             it ->
                 facts.put(
                     it,
-                    JSON.readValue(
+                    PlainJson.EXTENSIBLE.readValue(
                         links.call(
                             it, new PeerCall.Status(Optional.of(true), Optional.empty()), TIMEOUT),
                         MemberFacts.class)))) {

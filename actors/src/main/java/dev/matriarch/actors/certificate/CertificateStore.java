@@ -1,9 +1,8 @@
 package dev.matriarch.actors.certificate;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.certificate.CertificateLedger;
@@ -60,7 +59,8 @@ public final class CertificateStore {
     try {
       if (Files.isRegularFile(file)) {
         ledger =
-            Optional.ofNullable(mapper().readValue(RootAccess.read(file), CertificateLedger.class))
+            Optional.ofNullable(
+                    PlainJson.COMPLETE.readValue(RootAccess.read(file), CertificateLedger.class))
                 .orElseThrow(IOException::new);
       }
     } catch (IOException _) {
@@ -71,14 +71,6 @@ public final class CertificateStore {
     }
     saved = ledger;
     applied = ledger;
-  }
-
-  /** Accepts the fields of a later version. */
-  public static JsonMapper mapper() {
-    return JsonMapper.builder()
-        .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
-        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-        .build();
   }
 
   public CertificateLedger get() {
@@ -147,7 +139,7 @@ public final class CertificateStore {
     try {
       var newest = ledger;
       if (!newest.equals(saved)) {
-        DurableFiles.replace(file, mapper().writeValueAsString(newest) + "\n");
+        DurableFiles.replace(file, PlainJson.MAPPER.writeValueAsString(newest) + "\n");
         saved = newest;
         problem = Optional.empty();
       }

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.certificate;
 
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.certificate.CertificateFacts;
@@ -30,8 +31,8 @@ public final class OperatorLogins {
     file = agentDir.resolve("operators.json");
     try {
       if (Files.isRegularFile(file)) {
-        CertificateStore.mapper()
-            .readerFor(CertificateFacts.class)
+        PlainJson.COMPLETE
+            .forType(CertificateFacts.class)
             .<CertificateFacts>readValues(RootAccess.read(file))
             .readAll()
             .forEach(this::keep);
@@ -69,7 +70,7 @@ public final class OperatorLogins {
 
   private synchronized void save() {
     try {
-      DurableFiles.replace(file, CertificateStore.mapper().writeValueAsString(all()) + "\n");
+      DurableFiles.replace(file, PlainJson.MAPPER.writeValueAsString(all()) + "\n");
     } catch (IOException e) {
       LOG.warn("could not write {}: {}", file, e.toString());
     }

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.etcd;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.config.file.FileDisk;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.etcd.leaving.LeavingNote;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
@@ -53,7 +53,7 @@ public final class LeavingFile {
 
   private Optional<JsonNode> json() throws IOException {
     var text = disk.read(path);
-    return text.isEmpty() ? Optional.empty() : Optional.of(new JsonMapper().readTree(text.get()));
+    return text.isEmpty() ? Optional.empty() : Optional.of(PlainJson.MAPPER.readTree(text.get()));
   }
 
   private static boolean isCalledOff(JsonNode json) {

@@ -2,7 +2,8 @@ package dev.matriarch.actors.event;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import dev.matriarch.config.json.PlainJson;
 import java.util.Optional;
 
 /**
@@ -10,15 +11,15 @@ import java.util.Optional;
  * encoding.
  */
 final class EventLine {
-  private static final JsonMapper JSON =
-      JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
+  private static final ObjectWriter ASCII =
+      PlainJson.MAPPER.writer().with(JsonWriteFeature.ESCAPE_NON_ASCII);
 
   private EventLine() {}
 
   /** With the final newline. */
   static String write(Event event) {
     try {
-      return JSON.writeValueAsString(event.json()) + "\n";
+      return ASCII.writeValueAsString(event.json()) + "\n";
     } catch (JsonProcessingException e) {
       throw new IllegalStateException(e);
     }
@@ -26,7 +27,7 @@ final class EventLine {
 
   static Optional<Event> read(String line) {
     try {
-      return Event.parse(JSON.readTree(line));
+      return Event.parse(PlainJson.MAPPER.readTree(line));
     } catch (JsonProcessingException _) {
       return Optional.empty();
     }

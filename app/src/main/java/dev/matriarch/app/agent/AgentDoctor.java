@@ -1,7 +1,6 @@
 package dev.matriarch.app.agent;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.app.configuration.AgentFile;
 import dev.matriarch.app.doctor.BackupEncryptionChecks;
@@ -20,6 +19,7 @@ import dev.matriarch.app.doctor.TimedChecks;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.app.version.BuildVersion;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.settings.ReloadedSettings;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Identity;
@@ -164,7 +164,7 @@ final class AgentDoctor {
     var identity = new Identity(BuildVersion.current(), file.get().scope(), file.get().name());
     var now = HostClock.now();
     try {
-      return new ObjectMapper().readTree(Json.write(Overview.of(identity, known, now)));
+      return PlainJson.MAPPER.readTree(Json.write(Overview.of(identity, known, now)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,9 +1,9 @@
 package dev.matriarch.app.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.app.tls.Certificates;
 import dev.matriarch.app.tls.CertificatesResponse;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.certificate.CertificateFacts;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -190,7 +190,7 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
   private static CertificatesResponse read(AgentClient.Reply reply) {
     try {
       return switch (reply.status()) {
-        case 200 -> CertificateStore.mapper().readValue(reply.text(), CertificatesResponse.class);
+        case 200 -> PlainJson.COMPLETE.forType(CertificatesResponse.class).readValue(reply.text());
         case 401 ->
             throw new CliFailure(
                 "the agent rejected the login. Run the command as root on a member, or specify an"

@@ -1,7 +1,6 @@
 package dev.matriarch.app.client;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -109,7 +108,7 @@ public final class TargetCluster {
     var scope = cluster(agents, scopes).scope();
     return agents
         .config()
-        .map(it -> new ObjectMapper().convertValue(it, new TypeReference<Map<String, Object>>() {}))
+        .map(PlainJson::toMap)
         .orElseThrow(() ->
             new CliFailure(
                 agents

@@ -2,10 +2,10 @@ package dev.matriarch.app.doctor;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.tls.PublicCredentials;
+import dev.matriarch.config.json.PlainJson;
 import java.net.URI;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,7 +59,7 @@ public record HostReport(
     try {
       var reply = agents.post(Optional.of(agent), "/doctor", Map.of());
       if (reply.status() == 200) {
-        return parse(new ObjectMapper().readTree(reply.text()));
+        return parse(PlainJson.MAPPER.readTree(reply.text()));
       }
       failure = refusal(reply);
     } catch (CliFailure | JsonProcessingException | IllegalArgumentException e) {

@@ -1,14 +1,12 @@
 package dev.matriarch.app.doctor;
 
-import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.config.dynamic.SynchronousKeys;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.sync.Strictness;
 import dev.matriarch.protocol.sync.SyncMode;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -18,9 +16,7 @@ final class StrictChoice {
   private StrictChoice() {}
 
   static Optional<Finding> finding(JsonNode config, ClusterReport cluster) {
-    var policy =
-        SynchronousKeys.policy(
-            new ObjectMapper().convertValue(config, new TypeReference<Map<String, Object>>() {}));
+    var policy = SynchronousKeys.policy(PlainJson.toMap(config));
     if (policy.mode() == SyncMode.OFF) {
       return Optional.empty();
     }

@@ -1,7 +1,7 @@
 package dev.matriarch.app.generate;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.postgres.connection.Sql;
 import java.io.IOException;
 import java.util.List;
@@ -14,7 +14,7 @@ public interface ServerQueries {
   default List<List<String>> rows(String query) {
     var json = value("SELECT coalesce(json_agg(t), '[]') FROM (%s) t".formatted(query));
     try {
-      return new ObjectMapper()
+      return PlainJson.MAPPER
           .readTree(json)
           .valueStream()
           .map(row -> row.valueStream().map(it -> it.asText("")).toList())

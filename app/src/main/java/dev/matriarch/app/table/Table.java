@@ -2,14 +2,12 @@ package dev.matriarch.app.table;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import dev.matriarch.app.client.SafeOutput;
 import dev.matriarch.app.table.TextTable.Align;
 import dev.matriarch.app.table.TextTable.Column;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.http.exchange.Json;
 import dev.matriarch.protocol.model.PlainText;
 import java.util.ArrayList;
@@ -41,12 +39,6 @@ public record Table(
           .disable(YAMLGenerator.Feature.SPLIT_LINES)
           .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES)
           .enable(YAMLGenerator.Feature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS)
-          .build();
-
-  private static final ObjectMapper JSON =
-      JsonMapper.builder()
-          .defaultPrettyPrinter(new Json.Spaced())
-          .enable(SerializationFeature.INDENT_OUTPUT)
           .build();
 
   public Table(List<String> columns, List<SequencedMap<String, JsonNode>> rows) {
@@ -154,7 +146,7 @@ public record Table(
 
   private static String json(Object value) {
     try {
-      return JSON.writeValueAsString(value);
+      return PlainJson.MAPPER.writer(new Json.Spaced()).writeValueAsString(value);
     } catch (JsonProcessingException failure) {
       throw new IllegalStateException(failure);
     }

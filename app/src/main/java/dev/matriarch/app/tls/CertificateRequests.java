@@ -2,7 +2,7 @@ package dev.matriarch.app.tls;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.http.exchange.Answer;
@@ -50,7 +50,7 @@ public record CertificateRequests(
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            var json = CertificateStore.mapper().valueToTree(carryOut(body)).toString();
+            var json = PlainJson.MAPPER.valueToTree(carryOut(body)).toString();
             return new Answer(200, Optional.of(new Answer.Content(Answer.Form.JSON, json)));
           } catch (Refusal e) {
             return Answer.text(e.status, String.valueOf(e.getMessage()));

@@ -2,8 +2,8 @@ package dev.matriarch.app.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.certificate.CertificateStore;
 import dev.matriarch.app.tls.CertificatesResponse;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.certificate.CertificateFacts;
 import java.io.IOException;
 import java.util.List;
@@ -33,7 +33,7 @@ class RevokeOperatorTest {
             List.of(), Set.of(), List.of(), List.of(), List.of(), List.of(alice));
     try (var b =
             RecordedAgent.start(
-                Map.of("/certificates", CertificateStore.mapper().writeValueAsString(known)));
+                Map.of("/certificates", PlainJson.MAPPER.writeValueAsString(known)));
         var a =
             RecordedAgent.start(
                 Map.of(

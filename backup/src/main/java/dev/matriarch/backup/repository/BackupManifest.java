@@ -1,7 +1,7 @@
 package dev.matriarch.backup.repository;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.backup.BackupFormat;
 import dev.matriarch.protocol.backup.RecoveryRules;
 import dev.matriarch.protocol.backup.Stanza;
@@ -27,7 +27,6 @@ import java.util.zip.GZIPInputStream;
 
 /** What a backup says about its server and its files, without restoring it. */
 public final class BackupManifest {
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern SECTION = Pattern.compile("\\[[a-z:]+]");
   private static final Pattern SETTING =
       Pattern.compile(
@@ -85,13 +84,14 @@ public final class BackupManifest {
 
   private void addSetting(Matcher line) throws IOException {
     if (line.matches()) {
-      settings.put(line.group(1), JSON.readTree(line.group(2)).asText());
+      settings.put(line.group(1), PlainJson.MAPPER.readTree(line.group(2)).asText());
     }
   }
 
   private void addTablespace(Matcher line) throws IOException {
     if (line.matches()) {
-      tablespaces.put(line.group(1), JSON.readTree(line.group(2)).path("path").asText());
+      tablespaces.put(
+          line.group(1), PlainJson.MAPPER.readTree(line.group(2)).path("path").asText());
     }
   }
 
@@ -100,7 +100,7 @@ public final class BackupManifest {
       return;
     }
     var name = line.group(1);
-    var entry = JSON.readTree(line.group(3));
+    var entry = PlainJson.MAPPER.readTree(line.group(3));
     hasBundles |= entry.has("bni");
     hasBlocks |= entry.has("bim");
     if (!entry.path("checksum-page").asBoolean(true)) {

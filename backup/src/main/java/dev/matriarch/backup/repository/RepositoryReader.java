@@ -1,6 +1,6 @@
 package dev.matriarch.backup.repository;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.json.PlainJson;
 import java.time.Instant;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -14,7 +14,6 @@ import java.util.stream.Stream;
  * @param repository its number; empty for the first one
  */
 public record RepositoryReader(PgBackRest pgBackRest, Optional<Integer> repository) {
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final Map<String, String> DECOMPRESSORS =
       Map.of("gz", "gzip", "bz2", "bzip2", "lz4", "lz4", "zst", "zstd");
 
@@ -29,7 +28,7 @@ public record RepositoryReader(PgBackRest pgBackRest, Optional<Integer> reposito
   /** The entries of a directory, with the time of each file. This needs no backup key. */
   public NavigableMap<String, Instant> list(String directory) {
     var entries = new TreeMap<String, Instant>();
-    run("", it -> JSON.readTree(it.toFile()), "repo-ls", "--output=json", directory)
+    run("", it -> PlainJson.MAPPER.readTree(it.toFile()), "repo-ls", "--output=json", directory)
         .properties()
         .forEach(it ->
             entries.put(it.getKey(), Instant.ofEpochSecond(it.getValue().path("time").asLong())));

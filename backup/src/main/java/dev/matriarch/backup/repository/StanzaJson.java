@@ -3,7 +3,7 @@ package dev.matriarch.backup.repository;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.status.backup.BackupReport;
 import java.io.IOException;
@@ -22,7 +22,6 @@ import org.slf4j.LoggerFactory;
 final class StanzaJson {
   private static final Logger LOG = LoggerFactory.getLogger(StanzaJson.class);
   private static final Pattern ERROR_TYPE = Pattern.compile("\\[(\\w+Error)]");
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern SEGMENT = Pattern.compile("[0-7][0-9A-F]{23}");
 
   /** The status of a repository that could not be read; the exit status is 0 all the same. */
@@ -51,10 +50,10 @@ final class StanzaJson {
   private static Stanza read(
       String name, Path output, boolean withFormer, Predicate<Stanza.Backup> isDamaged)
       throws IOException {
-    var stanza = JSON.createObjectNode();
+    var stanza = PlainJson.MAPPER.createObjectNode();
     var entries = new ArrayList<Entry>();
     var labels = new ArrayList<String>();
-    try (var parser = JSON.createParser(output.toFile())) {
+    try (var parser = PlainJson.MAPPER.createParser(output.toFile())) {
       var found =
           parser.nextToken() == JsonToken.START_ARRAY
               && parser.nextToken() == JsonToken.START_OBJECT;
@@ -62,12 +61,12 @@ final class StanzaJson {
         var field = parser.currentName();
         if (parser.nextToken() == JsonToken.START_ARRAY && field.equals("backup")) {
           while (parser.nextToken() == JsonToken.START_OBJECT) {
-            JsonNode backup = JSON.readTree(parser);
+            JsonNode backup = PlainJson.MAPPER.readTree(parser);
             labels.add(backup.path("label").asText());
             entry(backup, isDamaged).ifPresent(entries::add);
           }
         } else {
-          stanza.set(field, JSON.readTree(parser));
+          stanza.set(field, PlainJson.MAPPER.readTree(parser));
         }
       }
     } catch (JsonProcessingException e) {

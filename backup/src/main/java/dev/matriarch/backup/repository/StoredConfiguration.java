@@ -1,9 +1,8 @@
 package dev.matriarch.backup.repository;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.config.file.AtomicWriter;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.RestoredFiles;
 import dev.matriarch.postgres.os.OsUser;
@@ -40,11 +39,6 @@ public record StoredConfiguration(
     boolean usesPeerLogin) {
 
   static final String SUFFIX = ".matriarch";
-
-  private static final ObjectMapper JSON =
-      new ObjectMapper()
-          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-          .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
 
   /** Each timeline has its own file, so a former leader cannot overwrite its successor's. */
   static String fileName(int timeline) {
@@ -85,7 +79,8 @@ public record StoredConfiguration(
   /** Empty if it is damaged, which must not prevent the recovery of the data. */
   static Optional<StoredConfiguration> read(Path file) throws IOException {
     try {
-      return Optional.ofNullable(JSON.readValue(file.toFile(), StoredConfiguration.class));
+      return Optional.ofNullable(
+          PlainJson.COMPLETE.readValue(file.toFile(), StoredConfiguration.class));
     } catch (JsonProcessingException _) {
       return Optional.empty();
     }
@@ -102,7 +97,7 @@ public record StoredConfiguration(
       AtomicWriter.at(file)
           .ownedBy(OsUser.of(host.dataDir()).fileOwner())
           .unsynced()
-          .replace(JSON.writeValueAsString(this));
+          .replace(PlainJson.MAPPER.writeValueAsString(this));
       pgBackRest.archive(file);
     } finally {
       Files.deleteIfExists(file);

@@ -1,8 +1,7 @@
 package dev.matriarch.config.password;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.password.Rotations;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,12 +10,6 @@ import java.util.Optional;
 
 /** {@code passwords.json} in the agent's directory. It exists once a password was rotated. */
 public record RotationFile(Path path) {
-  /** Most commands find no file, and need not load the mapper. */
-  private static final class Json {
-    static final ObjectMapper MAPPER =
-        new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-  }
-
   public static RotationFile in(Path agentDir) {
     return new RotationFile(agentDir.resolve("passwords.json"));
   }
@@ -31,7 +24,8 @@ public record RotationFile(Path path) {
       return Rotations.NONE;
     }
     try {
-      return Optional.ofNullable(Json.MAPPER.readValue(RootAccess.read(path), Rotations.class))
+      return Optional.ofNullable(
+              PlainJson.EXTENSIBLE.readValue(RootAccess.read(path), Rotations.class))
           .orElseThrow(IOException::new);
     } catch (IOException _) {
       throw new IOException(
@@ -46,6 +40,6 @@ public record RotationFile(Path path) {
   }
 
   public static String text(Rotations rotations) throws IOException {
-    return Json.MAPPER.writeValueAsString(rotations) + "\n";
+    return PlainJson.MAPPER.writeValueAsString(rotations) + "\n";
   }
 }

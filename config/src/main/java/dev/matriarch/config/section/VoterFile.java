@@ -1,7 +1,7 @@
 package dev.matriarch.config.section;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,7 +17,6 @@ import java.util.TreeSet;
  */
 public record VoterFile(String scope, String member, Set<String> voters) {
   public static final String NAME = "voter.json";
-  private static final JsonMapper MAPPER = new JsonMapper();
 
   /**
    * Empty if the file is missing or unreadable; the agent reports the latter at startup.
@@ -26,7 +25,7 @@ public record VoterFile(String scope, String member, Set<String> voters) {
    */
   public static Optional<VoterFile> in(Path agentDir) {
     try {
-      var document = MAPPER.readTree(RootAccess.read(agentDir.resolve(NAME)));
+      var document = PlainJson.MAPPER.readTree(RootAccess.read(agentDir.resolve(NAME)));
       var record = document.at("/state/accepted/record");
       var voters = new TreeSet<String>();
       record.path("voters").fieldNames().forEachRemaining(voters::add);

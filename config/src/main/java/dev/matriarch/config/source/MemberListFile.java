@@ -1,8 +1,7 @@
 package dev.matriarch.config.source;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.record.MemberList;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +30,8 @@ public record MemberListFile(Path agentDir, String scope) {
       return MemberList.NONE;
     }
     try {
-      return Optional.ofNullable(mapper().readValue(RootAccess.read(path()), Document.class))
+      return Optional.ofNullable(
+              PlainJson.COMPLETE.readValue(RootAccess.read(path()), Document.class))
           .filter(it -> it.scope().equals(scope))
           .map(Document::members)
           .orElse(MemberList.NONE);
@@ -42,13 +42,8 @@ public record MemberListFile(Path agentDir, String scope) {
 
   /** The content of the file for this list. */
   public byte[] encode(MemberList list) throws IOException {
-    return mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(new Document(scope, list));
-  }
-
-  private static JsonMapper mapper() {
-    return JsonMapper.builder()
-        .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
-        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-        .build();
+    return PlainJson.MAPPER
+        .writerWithDefaultPrettyPrinter()
+        .writeValueAsBytes(new Document(scope, list));
   }
 }

@@ -2,9 +2,9 @@ package dev.matriarch.config.source;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.TextNode;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.yaml.Problem;
 import java.util.List;
 import java.util.Locale;
@@ -98,17 +98,12 @@ public final class Secrets {
       return text;
     }
     try {
-      var json = Parser.JSON.readTree(text);
+      var json = PlainJson.MAPPER.readTree(text);
       var shown = copy(json, false, allPending);
       return shown.equals(json) ? text : writer.apply(shown);
     } catch (JsonProcessingException _) {
       return hidden(text);
     }
-  }
-
-  /** Loaded on first use, which keeps it out of the agent's startup. */
-  private static final class Parser {
-    static final ObjectMapper JSON = new ObjectMapper();
   }
 
   private static JsonNode copy(JsonNode json, boolean isSecret, boolean allPending) {

@@ -1,12 +1,11 @@
 package dev.matriarch.config.takeover;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import java.io.IOException;
@@ -77,13 +76,11 @@ public sealed interface Takeover {
 
   private static Takeover read(Path file, AgentSettings settings) {
     try {
-      var json =
-          JsonMapper.builder()
-              .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-              .build()
-              .readValue(
-                  RootAccess.read(file),
-                  new TypeReference<@Nullable Map<String, @Nullable Object>>() {});
+      @Nullable Map<String, @Nullable Object> json =
+          PlainJson.MAPPER
+              .readerForMapOf(Object.class)
+              .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+              .readValue(RootAccess.read(file));
       var day = Files.getLastModifiedTime(file).toString().substring(0, 10);
       return json == null ? damaged(file) : new PatroniCopy(file, day, json).over(settings);
     } catch (NoSuchFileException e) {

@@ -1,7 +1,7 @@
 package dev.matriarch.persistence.etcd;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.persistence.etcd.client.EtcdClient;
 import dev.matriarch.persistence.etcd.client.EtcdException;
@@ -29,7 +29,6 @@ import java.util.regex.Pattern;
  * Outcome.Unknown}.
  */
 public final class EtcdStore implements Store {
-  private static final JsonMapper JSON = new JsonMapper();
 
   private final String prefix;
   private final EtcdClient etcd;
@@ -68,7 +67,7 @@ public final class EtcdStore implements Store {
   @Override
   public Optional<KeyLease> renew(long lease) throws EtcdCallException {
     try {
-      var request = JSON.createObjectNode().put("ID", String.valueOf(lease));
+      var request = PlainJson.MAPPER.createObjectNode().put("ID", String.valueOf(lease));
       return lease(etcd.ask("/v3/lease/keepalive", request));
     } catch (EtcdException e) {
       if (e.kind() == EtcdException.Kind.LEASE_GONE) {
@@ -82,7 +81,7 @@ public final class EtcdStore implements Store {
   public KeyLease grant(Duration ttl) throws EtcdCallException {
     var seconds = ttl.plusSeconds(1).minusNanos(1).toSeconds();
     try {
-      var request = JSON.createObjectNode().put("TTL", String.valueOf(seconds));
+      var request = PlainJson.MAPPER.createObjectNode().put("TTL", String.valueOf(seconds));
       return lease(etcd.ask("/v3/lease/grant", request))
           .orElseThrow(() ->
               new EtcdCallException(
@@ -166,7 +165,8 @@ public final class EtcdStore implements Store {
 
   private boolean hasSpaceAlarm() {
     try {
-      return etcd.ask("/v3/maintenance/alarm", JSON.createObjectNode().put("action", "GET"))
+      return etcd.ask(
+              "/v3/maintenance/alarm", PlainJson.MAPPER.createObjectNode().put("action", "GET"))
           .findValuesAsText("alarm")
           .contains("NOSPACE");
     } catch (EtcdException _) {

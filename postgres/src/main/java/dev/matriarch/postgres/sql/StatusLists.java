@@ -2,7 +2,7 @@ package dev.matriarch.postgres.sql;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.InstanceStatus.WalSender;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
@@ -23,8 +23,6 @@ final class StatusLists {
           current_setting('synchronized_standby_slots', true), ' "', ''), ',')))
         ORDER BY s.slot_name) FROM pg_replication_slots s\
       """;
-
-  private static final ObjectMapper JSON = new ObjectMapper();
 
   private StatusLists() {}
 
@@ -82,7 +80,9 @@ final class StatusLists {
 
   private static JsonNode parse(Optional<String> json) throws SQLException {
     try {
-      return json.isPresent() ? JSON.readTree(json.get()) : JSON.createArrayNode();
+      return json.isPresent()
+          ? PlainJson.MAPPER.readTree(json.get())
+          : PlainJson.MAPPER.createArrayNode();
     } catch (JsonProcessingException e) {
       throw new SQLException("not valid JSON: " + json.orElse(""), e);
     }

@@ -1,18 +1,16 @@
 package dev.matriarch.app.cli.dsn;
 
-import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.cli.dsn.Destination.Choice;
 import dev.matriarch.app.cli.dsn.Destination.Kind;
 import dev.matriarch.app.cli.dsn.Destination.Pooling;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -110,8 +108,7 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
           "could not read the dynamic configuration, which names the pooled databases. Run the"
               + " command on a member.");
     }
-    var config =
-        new ObjectMapper().convertValue(configuration, new TypeReference<Map<String, Object>>() {});
+    var config = PlainJson.toMap(configuration);
     var named = DynamicSettingsReader.read(config).settings().routing().poolerDatabases();
     if (named.isEmpty()
         || named.get().containsKey("*")

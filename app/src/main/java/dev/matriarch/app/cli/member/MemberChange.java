@@ -2,9 +2,9 @@ package dev.matriarch.app.cli.member;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.request.MemberRequest.Kind;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -52,8 +52,8 @@ record MemberChange(AgentClient agents, Kind kind, String member, Optional<Endpo
    */
   SortedMap<String, Endpoint> check() {
     try {
-      return new ObjectMapper()
-          .readValue(send(true, STOP_NOTICED), new TypeReference<TreeMap<String, Endpoint>>() {});
+      return PlainJson.MAPPER.readValue(
+          send(true, STOP_NOTICED), new TypeReference<TreeMap<String, Endpoint>>() {});
     } catch (JsonProcessingException _) {
       throw new CliFailure(
           "the leader's response is not a list of members. Check that the address is that of an"

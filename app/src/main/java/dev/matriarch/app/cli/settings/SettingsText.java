@@ -2,9 +2,9 @@ package dev.matriarch.app.cli.settings;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.config.yaml.YamlDocument;
@@ -28,9 +28,8 @@ public final class SettingsText {
     style.setSplitLines(false);
     try {
       var sorted =
-          new JsonMapper()
-              .readValue(
-                  SettingsChange.text(settings), new TypeReference<Map<String, Object>>() {});
+          PlainJson.MAPPER.readValue(
+              SettingsChange.text(settings), new TypeReference<Map<String, Object>>() {});
       return new Yaml(style).dump(sorted);
     } catch (JsonProcessingException failure) {
       throw new IllegalStateException(failure);

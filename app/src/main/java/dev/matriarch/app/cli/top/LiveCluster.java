@@ -2,10 +2,10 @@ package dev.matriarch.app.cli.top;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.Connection;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.http.status.Overview;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -22,7 +22,6 @@ final class LiveCluster implements AutoCloseable {
 
   private static final Duration BETWEEN_TRIES = Duration.ofMillis(300);
   private static final String DATA = "data: ";
-  private static final ObjectMapper JSON = new ObjectMapper();
 
   /**
    * The latest overview.
@@ -98,7 +97,7 @@ final class LiveCluster implements AutoCloseable {
       return;
     }
     try {
-      var picture = JSON.readTree(line.substring(DATA.length()));
+      var picture = PlainJson.MAPPER.readTree(line.substring(DATA.length()));
       for (var member : Overview.membersIn(picture)) {
         member.knownApiUrl().map(Connection::address).ifPresent(agents::learn);
       }

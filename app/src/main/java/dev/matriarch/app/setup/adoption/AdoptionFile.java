@@ -3,13 +3,13 @@ package dev.matriarch.app.setup.adoption;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.generate.Dsn;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.app.setup.host.HostPlan;
 import dev.matriarch.config.file.RootAccess;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.model.NodeId;
@@ -46,8 +46,9 @@ public record AdoptionFile(
     }
     try {
       return Optional.of(
-          new ObjectMapper()
-              .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+          PlainJson.MAPPER
+              .reader()
+              .with(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
               .readValue(RootAccess.read(folder.file(NAME)), AdoptionFile.class));
     } catch (IOException _) {
       throw new CliFailure(
@@ -57,7 +58,7 @@ public record AdoptionFile(
   }
 
   String text() {
-    return new ObjectMapper().valueToTree(this).toPrettyString() + "\n";
+    return PlainJson.MAPPER.valueToTree(this).toPrettyString() + "\n";
   }
 
   /** Whether these are the settings of the member whose server is adopted. */

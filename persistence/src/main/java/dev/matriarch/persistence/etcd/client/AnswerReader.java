@@ -1,8 +1,7 @@
 package dev.matriarch.persistence.etcd.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import dev.matriarch.config.json.PlainJson;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -13,8 +12,6 @@ import java.util.Optional;
  * return anything. The codes are those of gRPC.
  */
 final class AnswerReader {
-  static final JsonMapper JSON = JsonMapper.builder().addModule(new Jdk8Module()).build();
-
   private static final int OK = 200;
   private static final int TEXT_MAX = 200;
 
@@ -28,7 +25,7 @@ final class AnswerReader {
   /** Parses a complete response. */
   static EtcdResponse read(int status, byte[] body) {
     try {
-      var content = JSON.readTree(body);
+      var content = PlainJson.MAPPER.readTree(body);
       if (status == OK && content.isContainerNode() && !content.has("error")) {
         return new EtcdResponse.Done(content.has("result") ? content.path("result") : content);
       }

@@ -1,6 +1,7 @@
 package dev.matriarch.persistence.etcd.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.persistence.etcd.client.EtcdException.Kind;
 import java.net.URI;
@@ -166,7 +167,7 @@ public final class EtcdClient implements AutoCloseable {
       try {
         gateway.reloadTlsFiles();
         if (!settings.throughProxies()) {
-          members.learn(ask("/v3/cluster/member/list", AnswerReader.JSON.createObjectNode()));
+          members.learn(ask("/v3/cluster/member/list", PlainJson.MAPPER.createObjectNode()));
         }
       } catch (EtcdException e) {
         // Newer versions list the members only to administrators. Keep the known ones.

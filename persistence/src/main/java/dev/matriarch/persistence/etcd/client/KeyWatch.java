@@ -3,6 +3,7 @@ package dev.matriarch.persistence.etcd.client;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.matriarch.config.json.PlainJson;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -26,7 +27,7 @@ final class KeyWatch implements AutoCloseable {
   private static final Duration LATE = Duration.ofSeconds(2);
 
   /** Skips the events while parsing. They may be large, and the keys are read separately. */
-  private static final ObjectReader LINES = AnswerReader.JSON.readerFor(Line.class);
+  private static final ObjectReader LINES = PlainJson.MAPPER.readerFor(Line.class);
 
   private final Gateway gateway;
   private final Session session;
@@ -70,7 +71,7 @@ final class KeyWatch implements AutoCloseable {
     this.members = members;
     this.onChange = onChange;
     question =
-        Session.bytes(AnswerReader.JSON.createObjectNode().set("create_request", range.request()));
+        Session.bytes(PlainJson.MAPPER.createObjectNode().set("create_request", range.request()));
   }
 
   /** Blocks until the watch is closed. */

@@ -1,6 +1,7 @@
 package dev.matriarch.persistence.etcd.client;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.config.json.PlainJson;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
@@ -13,7 +14,7 @@ record Range(String prefix) {
   ObjectNode request() {
     var end = prefix.getBytes(StandardCharsets.UTF_8);
     end[end.length - 1]++;
-    return AnswerReader.JSON
+    return PlainJson.MAPPER
         .createObjectNode()
         .put("key", Transaction.encode(prefix))
         .put("range_end", Base64.getEncoder().encodeToString(end));

@@ -2,6 +2,7 @@ package dev.matriarch.persistence.etcd.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.settings.EtcdSettings;
 import java.net.URI;
 import java.time.Duration;
@@ -73,7 +74,7 @@ final class Session {
       }
       var user = settings.login().get();
       var request =
-          AnswerReader.JSON
+          PlainJson.MAPPER
               .createObjectNode()
               .put("name", user.username())
               .put("password", user.password());
@@ -118,7 +119,7 @@ final class Session {
 
   static byte[] bytes(JsonNode request) {
     try {
-      return AnswerReader.JSON.writeValueAsBytes(request);
+      return PlainJson.MAPPER.writeValueAsBytes(request);
     } catch (JsonProcessingException e) {
       throw new IllegalStateException("a JSON tree could not be written", e);
     }

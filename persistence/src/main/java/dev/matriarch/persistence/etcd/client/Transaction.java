@@ -2,12 +2,13 @@ package dev.matriarch.persistence.etcd.client;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.config.json.PlainJson;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /** Builds an etcd transaction, whose changes are applied together if all conditions hold. */
 public final class Transaction {
-  private final ObjectNode body = AnswerReader.JSON.createObjectNode();
+  private final ObjectNode body = PlainJson.MAPPER.createObjectNode();
   private final ArrayNode conditions = body.putArray("compare");
   private final ArrayNode changes = body.putArray("success");
 

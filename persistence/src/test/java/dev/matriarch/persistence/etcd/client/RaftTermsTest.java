@@ -2,6 +2,7 @@ package dev.matriarch.persistence.etcd.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.config.json.PlainJson;
 import org.junit.jupiter.api.Test;
 
 class RaftTermsTest {
@@ -9,7 +10,7 @@ class RaftTermsTest {
 
   private boolean counts(String cluster, int epoch) {
     var header =
-        AnswerReader.JSON
+        PlainJson.MAPPER
             .createObjectNode()
             .put("cluster_id", cluster)
             .put("raft_term", String.valueOf(epoch));

@@ -101,7 +101,7 @@ public final class YamlDocument {
   }
 
   /** The library's limit on aliases is replaced: it does not count what they expand to. */
-  private static @Nullable Node compose(String text, YamlBudget budget) {
+  static @Nullable Node compose(String text, YamlBudget budget) {
     budget.read(text);
     var options = new LoaderOptions();
     options.setMaxAliasesForCollections(Integer.MAX_VALUE);

@@ -6,21 +6,17 @@ import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.host.HostLayout;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.source.PrintedConfiguration;
-import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.PasswordKeys;
 import dev.matriarch.config.yaml.Problem;
-import dev.matriarch.config.yaml.Section;
-import dev.matriarch.config.yaml.YamlDocument;
-import dev.matriarch.config.yaml.YamlValue;
+import dev.matriarch.config.yaml.YamlText;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
-import dev.matriarch.config.yaml.YamlValue.Nothing;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
-import dev.matriarch.config.yaml.YamlValue.Sequence;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.File;
 import java.util.LinkedHashMap;
@@ -29,8 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -38,10 +32,8 @@ import java.util.stream.Collectors;
  * effect.
  */
 final class DerivedConfiguration {
-  private static final YamlValue ABSENT = new Nothing(0);
-
   private final boolean isWitness;
-  private Mapping root;
+  private YamlText file;
 
   /**
    * @param document from which {@code own} was read
@@ -49,22 +41,19 @@ final class DerivedConfiguration {
    */
   DerivedConfiguration(
       Mapping document, AgentSettings own, Member member, SortedMap<String, Endpoint> members) {
-    root = document;
+    file = new YamlText(PrintedConfiguration.withSecrets(document));
     isWitness = member.isWitness();
-    set("name", scalar(member.name()));
-    set("postgresql.name", ABSENT);
-    var entries = new LinkedHashMap<String, YamlValue>();
-    members.forEach((name, address) -> entries.put(name, scalar(address.format())));
-    set("cluster.members", own.store().isPresent() ? ABSENT : new Mapping(entries, 0));
-    set("cluster.data_dir", scalar(own.cluster().dataDir().toString()));
+    set("name", member.name());
+    remove("postgresql.name");
+    var addresses = new LinkedHashMap<String, String>();
+    members.forEach((name, address) -> addresses.put(name, address.format()));
+    setOrRemove("cluster.members", Optional.of(addresses).filter(_ -> own.store().isEmpty()));
+    set("cluster.data_dir", own.cluster().dataDir().toString());
     own.cluster()
         .tls()
         .map(it -> it.admitting(members.values()).names())
         .filter(it -> !it.isEmpty())
-        .ifPresent(it ->
-            set(
-                "cluster.tls.names",
-                new Sequence(it.stream().map(DerivedConfiguration::scalar).toList(), 0)));
+        .ifPresent(it -> set("cluster.tls.names", it));
     var agent = Objects.requireNonNull(members.get(member.name()));
     setAddress("cluster", List.of(own.cluster().listen().host()), agent.port(), agent);
     var rest = own.restApi();
@@ -75,7 +64,7 @@ final class DerivedConfiguration {
         new Endpoint(member.host(), rest.connectAddress().port()));
     setPasswords(own);
     if (isWitness) {
-      List.of("postgresql", "pgbouncer", "virtual_ip", "watchdog").forEach(it -> set(it, ABSENT));
+      List.of("postgresql", "pgbouncer", "virtual_ip", "watchdog").forEach(this::remove);
     } else {
       setPostgres(own.postgresql().orElseThrow(), member.host());
       // On a new host, the packages create a cluster of their own where an adopted server has its
@@ -86,11 +75,11 @@ final class DerivedConfiguration {
               .dataDir()
               .toString()
               .matches("/var/lib/(postgresql/\\d+/main|pgsql/(\\d+/)?data)")) {
-        set("postgresql.data_dir", scalar(HostLayout.ofThisHost().dataDirectory()));
+        set("postgresql.data_dir", HostLayout.ofThisHost().dataDirectory());
       }
     }
-    set("bootstrap.system_identifier", ABSENT);
-    set("bootstrap.from_backup", ABSENT);
+    remove("bootstrap.system_identifier");
+    remove("bootstrap.from_backup");
   }
 
   private void setPostgres(PostgresSettings own, String host) {
@@ -107,10 +96,8 @@ final class DerivedConfiguration {
     setPassword(
         "restapi.authentication", rest.authentication().map(RestApiSettings.Login::password));
     // A rotation also replaces the password in ctl, for the same user.
-    var written = new Section("", root, new Findings());
-    if (written
-        .textAt("ctl.authentication.username")
-        .equals(rest.authentication().map(RestApiSettings.Login::username))) {
+    if (file.at("ctl.authentication.username") instanceof Scalar(_, var user, _)
+        && rest.authentication().filter(it -> it.username().equals(user)).isPresent()) {
       setPassword("ctl.authentication", rest.authentication().map(RestApiSettings.Login::password));
     }
     own.postgresql().filter(_ -> !isWitness).ifPresent(this::setRolePasswords);
@@ -131,14 +118,14 @@ final class DerivedConfiguration {
             .map(it -> new Endpoint(it, port).urlHost())
             .distinct()
             .collect(Collectors.joining(","));
-    set(section + ".listen", scalar(hosts + ":" + port));
-    set(section + ".connect_address", scalar(address.format()));
+    set(section + ".listen", hosts + ":" + port);
+    set(section + ".connect_address", address.format());
   }
 
   private void setPassword(String section, Optional<String> password) {
     password.ifPresent(it -> {
-      set(section + "." + PasswordKeys.FILE, ABSENT);
-      set(section + ".password", scalar(it));
+      remove(section + "." + PasswordKeys.FILE);
+      set(section + ".password", it);
     });
   }
 
@@ -147,45 +134,33 @@ final class DerivedConfiguration {
    * required.
    */
   void setRestApiTls(boolean isRequired) {
-    set("bootstrap.dcs.security.restapi_tls", isRequired ? new Scalar(true, "true", 0) : ABSENT);
+    setOrRemove("bootstrap.dcs.security.restapi_tls", Optional.of(true).filter(_ -> isRequired));
   }
 
   /** Replaces this member's site and tags, which do not apply to another member. */
   void setPlacement(Optional<String> site, JsonNode tags) {
-    set("site", site.map(DerivedConfiguration::scalar).orElse(ABSENT));
-    set(
-        "tags",
-        tags.isObject()
-            ? YamlDocument.parse(tags.toString(), new Findings()).orElseThrow()
-            : ABSENT);
+    setOrRemove("site", site);
+    setOrRemove("tags", Optional.of(tags).filter(JsonNode::isObject).map(PlainJson::toMap));
   }
 
   /**
    * The files of this host that the configuration names, other than those that the agent writes.
    */
   List<String> namedFiles() {
-    var files = new TreeSet<String>();
-    var _ =
-        mapped(
-            with(root, List.of("postgresql", "pgpass"), ABSENT),
-            it -> {
-              if (it.text().startsWith("/") && new File(it.text()).isFile()) {
-                files.add(it.text());
-              }
-              return it;
-            });
-    return List.copyOf(files);
+    return file.without("postgresql.pgpass").values().stream()
+        .map(YamlText.Value::text)
+        .filter(it -> it.startsWith("/") && new File(it).isFile())
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   void replaceValues(Map<String, String> replacements) {
-    root =
-        (Mapping)
-            mapped(
-                root,
-                it ->
-                    Optional.ofNullable(replacements.get(it.text()))
-                        .map(DerivedConfiguration::scalar)
-                        .orElse(it));
+    file =
+        file.rewriting(it ->
+            Optional.ofNullable(replacements.get(it.text()))
+                .map(YamlText::written)
+                .orElse(it.written()));
   }
 
   /**
@@ -200,41 +175,18 @@ final class DerivedConfiguration {
   }
 
   String text() {
-    return "# Written by \"matriarch member\". This file contains passwords.\n"
-        + PrintedConfiguration.withSecrets(root);
+    return "# Written by \"matriarch member\". This file contains passwords.\n" + file.text();
   }
 
-  private void set(String path, YamlValue value) {
-    root = with(root, List.of(path.split("\\.", -1)), value);
+  private void set(String path, Object value) {
+    file = file.with(path, value);
   }
 
-  private static Mapping with(Mapping mapping, List<String> path, YamlValue value) {
-    var entries = new LinkedHashMap<>(mapping.entries());
-    var key = path.getFirst();
-    var rest = path.subList(1, path.size());
-    if (!rest.isEmpty() && entries.get(key) instanceof Mapping inner) {
-      entries.put(key, with(inner, rest, value));
-    } else if (value instanceof Nothing) {
-      entries.remove(key);
-    } else {
-      entries.put(key, rest.isEmpty() ? value : with(new Mapping(Map.of(), 0), rest, value));
-    }
-    return new Mapping(entries, 0);
+  private void remove(String path) {
+    file = file.without(path);
   }
 
-  private static YamlValue mapped(YamlValue value, Function<Scalar, YamlValue> change) {
-    return switch (value) {
-      case Scalar scalar -> change.apply(scalar);
-      case Mapping(var entries, _) -> {
-        var changed = new LinkedHashMap<>(entries);
-        changed.replaceAll((_, it) -> mapped(it, change));
-        yield new Mapping(changed, 0);
-      }
-      case Sequence _, Nothing _ -> value;
-    };
-  }
-
-  private static YamlValue scalar(String text) {
-    return new Scalar(text, text, 0);
+  private void setOrRemove(String path, Optional<?> value) {
+    value.ifPresentOrElse(it -> set(path, it), () -> remove(path));
   }
 }

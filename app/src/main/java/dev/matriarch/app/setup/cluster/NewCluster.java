@@ -5,10 +5,12 @@ import dev.matriarch.app.setup.folder.Member;
 import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.MemberReview;
-import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.config.yaml.YamlText;
+import dev.matriarch.config.yaml.YamlValue.Scalar;
+import dev.matriarch.config.yaml.YamlValue.Sequence;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.FailureTolerance;
@@ -22,32 +24,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.yaml.snakeyaml.DumperOptions;
-import org.yaml.snakeyaml.Yaml;
 
 /**
  * The configuration of a new cluster: the shipped examples with other names, addresses and
  * passwords. Their comments and all other values stay.
  */
 public final class NewCluster {
-  private static final String HBA_LINE = "    - ";
   private static final String EXAMPLE_NETWORK = "10.0.0.0/24";
 
-  private static final String EXAMPLE_DATA_DIR = "/var/lib/postgresql/matriarch";
-
-  private final String name;
   private final List<Member> members;
   private final List<String> clients;
   private final String superuserPassword = password();
   private final Credentials lookup = new Credentials("pgbouncer_lookup", Optional.of(password()));
-  private final List<String> example;
+  private final YamlText example =
+      new YamlText(shipped("conf/matriarch.yml").replaceFirst("(#.*\n)*", ""));
   private final ClusterOptions options;
   private final DataOrigin origin;
-  private final Map<String, Object> dynamic;
+
+  /** What the files of all members have in common. */
+  private final YamlText shared;
 
   /**
    * @param clients addresses as {@code pg_hba.conf} has them
@@ -58,27 +54,11 @@ public final class NewCluster {
       List<String> clients,
       ClusterOptions options,
       DataOrigin origin) {
-    this.name = name;
     this.members = members;
     this.clients = clients;
     this.options = options;
     this.origin = origin;
-    example =
-        shipped("conf/matriarch.yml")
-            .replace(EXAMPLE_DATA_DIR, options.dataDir().toString())
-            .replaceFirst(
-                "username: postgres(\\s+password:) change-me",
-                "username: %s$1 %s"
-                    .formatted(
-                        Matcher.quoteReplacement(scalar(origin.superuser())),
-                        scalar(superuserPassword)))
-            .lines()
-            .dropWhile(it -> it.startsWith("#"))
-            .map(it -> it.replace("change-me", scalar(password())))
-            .toList();
-    Map<String, Map<String, Map<String, Object>>> defaults =
-        new Yaml().load(String.join("\n", example));
-    var merged = defaults.getOrDefault("bootstrap", Map.of()).getOrDefault("dcs", Map.of());
+    var file = withMembers(withLogins(example.with("scope", name)));
     var witnesses = Math.toIntExact(members.stream().filter(Member::isWitness).count());
     var nodeCount = new FailureTolerance(members.size(), witnesses).nodeCount();
     for (var layer :
@@ -90,10 +70,12 @@ public final class NewCluster {
             origin.dynamic(defaultHba()),
             options.isStrict() ? Map.of(SynchronousKeys.STRICT, true) : Map.of(),
             options.dynamic(name, members))) {
-      merged = MergePatch.apply(merged, layer);
+      file = file.merging(Map.of("bootstrap", Map.of("dcs", layer)));
     }
-    dynamic = merged;
-    MemberReview.of(Map.of(), dynamic)
+    file =
+        file.with("postgresql.data_dir", options.dataDir().toString()).without("postgresql.pg_hba");
+    shared = options.withTls() ? file.with("postgresql.parameters", tlsParameters()) : file;
+    MemberReview.of(Map.of(), dynamic())
         .unusablePools(members.size() - witnesses, false)
         .ifPresent(it -> {
           throw new CliFailure("--pool: " + it);
@@ -106,7 +88,11 @@ public final class NewCluster {
 
   /** The first dynamic configuration. */
   public DynamicSettings settings() {
-    return DynamicSettingsReader.read(dynamic).settings();
+    return DynamicSettingsReader.read(dynamic()).settings();
+  }
+
+  private Map<String, Object> dynamic() {
+    return shared.at("bootstrap.dcs").object();
   }
 
   /** The default lines of {@code pg_hba}, with other names for the agents' roles. */
@@ -136,71 +122,38 @@ public final class NewCluster {
   }
 
   String configuration(Member own) {
-    var text =
-        example.stream()
-            .takeWhile(it -> !own.isWitness() || !it.equals("postgresql:"))
-            .flatMap(it -> adapted(it, own))
-            .collect(Collectors.joining("\n"));
-    for (var local : List.of(origin.local(own), options.local(own, members, origin))) {
-      if (!local.isEmpty()) {
-        Map<String, Object> keys = new Yaml().load(text);
-        text = block(MergePatch.apply(keys, local), 0).collect(Collectors.joining("\n"));
-      }
+    var file = shared.with("name", own.name());
+    for (var section : List.of("restapi", "cluster", "postgresql")) {
+      var port = port(section);
+      file =
+          file.with(section + ".listen", anyAddress(own, port) + ":" + port)
+              .with(section + ".connect_address", own.at(port));
     }
-    return "# Written by \"matriarch init\". This file contains passwords.\n" + text + "\n";
+    file = own.isWitness() ? file.without("postgresql") : file;
+    return "# Written by \"matriarch init\". This file contains passwords.\n"
+        + file.merging(origin.local(own)).merging(options.local(own, members, origin)).text();
   }
 
-  private Stream<String> adapted(String line, Member own) {
-    if (line.startsWith(HBA_LINE)) {
-      return Stream.empty();
+  private YamlText withLogins(YamlText file) {
+    return file.rewriting(
+            it -> it.text().equals("change-me") ? YamlText.written(password()) : it.written())
+        .with("postgresql.authentication.superuser.username", origin.superuser())
+        .with("postgresql.authentication.superuser.password", superuserPassword)
+        .with("postgresql.authentication.pgbouncer.username", lookup.username())
+        .with("postgresql.authentication.pgbouncer.password", lookup.password().orElseThrow());
+  }
+
+  private YamlText withMembers(YamlText file) {
+    if (options.etcd().isGiven()) {
+      return file.without("cluster.members").with("etcd3", options.etcd().section());
     }
-    var key = line.substring(0, line.indexOf(':') + 1);
-    return switch (key.strip()) {
-      case "scope:" -> Stream.of("scope: " + scalar(name));
-      case "name:" -> Stream.of("name: " + scalar(own.name()));
-      case "listen:" ->
-          Stream.of(key + " " + scalar(anyAddress(own, port(line)) + ":" + port(line)));
-      case "connect_address:" -> Stream.of(key + " " + scalar(own.at(port(line))));
-      case "cluster:" ->
-          usesEtcd()
-              ? Stream.concat(
-                  block(Map.of("etcd3", options.etcd().section()), 0), Stream.of("", line))
-              : Stream.of(line);
-      case "members:" -> Stream.of(line).filter(_ -> !usesEtcd());
-      case "node1:" ->
-          members.stream()
-              .filter(_ -> !usesEtcd())
-              .map(it -> "    %s: %s".formatted(scalar(it.name()), scalar(it.at(port(line)))));
-      case "rewind:" ->
-          Stream.of(
-              "    pgbouncer:",
-              "      username: " + lookup.username(),
-              "      password: " + scalar(lookup.password().orElseThrow()),
-              line);
-      case "synchronous_mode:", "synchronous_mode_strict:" ->
-          dynamicKeys(it -> key.strip().equals(it + ":"));
-      case "maximum_lag_on_failover:" ->
-          dynamicKeys(it -> !it.matches("synchronous_mode(_strict)?"));
-      case "postgresql:", "use_pg_rewind:" -> Stream.of(line).filter(it -> !it.startsWith(" "));
-      case "pg_hba:" ->
-          block(options.withTls() ? Map.of("parameters", tlsParameters()) : Map.of(), 2);
-      case "node2:", "node3:" -> Stream.empty();
-      default -> Stream.of(line);
-    };
+    var addresses = new LinkedHashMap<String, String>();
+    members.forEach(it -> addresses.put(it.name(), it.at(port("cluster"))));
+    return file.with("cluster.members", addresses);
   }
 
-  private boolean usesEtcd() {
-    return options.etcd().isGiven();
-  }
-
-  private Stream<String> dynamicKeys(Predicate<String> chosen) {
-    var keys = new LinkedHashMap<>(dynamic);
-    keys.keySet().removeIf(chosen.negate());
-    return block(keys, 4);
-  }
-
-  private static int port(String line) {
-    return Integer.parseInt(line.substring(line.lastIndexOf(':') + 1));
+  private int port(String section) {
+    return Endpoint.parse(((Scalar) example.at(section + ".listen")).text()).port();
   }
 
   /** A host name may resolve to IPv6, which PostgreSQL does not include in 0.0.0.0. */
@@ -213,13 +166,6 @@ public final class NewCluster {
       return "[::]";
     }
     return own.address().isEmpty() && port == 5432 ? "*" : "0.0.0.0";
-  }
-
-  private static Stream<String> block(Map<String, ?> keys, int indent) {
-    var style = new DumperOptions();
-    style.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
-    style.setSplitLines(false);
-    return keys.isEmpty() ? Stream.empty() : new Yaml(style).dump(keys).indent(indent).lines();
   }
 
   /** PostgreSQL's parameters for {@code --tls}; empty without it. */
@@ -240,11 +186,8 @@ public final class NewCluster {
    * The example's lines. They go into the dynamic configuration, which a member's own would hide.
    */
   private List<String> defaultHba() {
-    return example.stream()
-        .filter(it -> it.startsWith(HBA_LINE))
-        .flatMap(it -> hbaLines(it.substring(HBA_LINE.length())))
-        .distinct()
-        .toList();
+    return ((Sequence) example.at("postgresql.pg_hba"))
+        .values().stream().flatMap(it -> hbaLines(((Scalar) it).text())).distinct().toList();
   }
 
   private Stream<String> hbaLines(String line) {
@@ -288,11 +231,6 @@ public final class NewCluster {
 
   public Stream<Member> withPostgres() {
     return members.stream().filter(it -> !it.isWitness());
-  }
-
-  /** Quoted if YAML would read it as something else. */
-  private static String scalar(String text) {
-    return new Yaml().dump(text).strip();
   }
 
   static String shipped(String file) {

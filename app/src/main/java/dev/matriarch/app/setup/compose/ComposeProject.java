@@ -13,6 +13,7 @@ import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.app.setup.folder.Openssl;
 import dev.matriarch.app.setup.folder.PrivateFiles;
 import dev.matriarch.app.version.BuildVersion;
+import dev.matriarch.config.yaml.YamlText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -175,17 +176,14 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
   }
 
   private static String inContainer(String configuration, Member member) {
-    var method =
-        """
-          method: image                 # initdb, then the scripts in %s
-          image:
-            command: %s
-        """
-            .formatted(ComposeFile.SCRIPTS, ImageDefaults.BOOTSTRAP_COMMAND);
-    return configuration
-        .replaceFirst("(?ms)(^cluster:.*?^  data_dir: )\\S+", "$1" + ImageDefaults.AGENT_DIR)
-        .replaceFirst("(?ms)(^postgresql:.*?^  data_dir: )\\S+", "$1" + ImageDefaults.DATA_DIR)
-        .replaceFirst("(?m)^bootstrap:\n", member.isWitness() ? "$0" : "$0" + method);
+    var file = new YamlText(configuration).with("cluster.data_dir", ImageDefaults.AGENT_DIR);
+    return member.isWitness()
+        ? file.text()
+        : file.with("postgresql.data_dir", ImageDefaults.DATA_DIR)
+            .with("bootstrap.method", "image")
+            .commenting("bootstrap.method", "initdb, then the scripts in " + ComposeFile.SCRIPTS)
+            .with("bootstrap.image.command", ImageDefaults.BOOTSTRAP_COMMAND)
+            .text();
   }
 
   private static void writeProject(Path directory, String text) throws IOException {

@@ -1,10 +1,12 @@
 package dev.matriarch.app.setup.host;
 
+import dev.matriarch.config.yaml.YamlText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** How a family of Linux distributions packages PostgreSQL and the programs around it. */
 public enum HostLayout {
@@ -60,15 +62,16 @@ public enum HostLayout {
    * parent exists on this host, because the operator may have put a volume or data there.
    */
   public String withDataDirectory(String configuration, Predicate<Path> exists) {
-    var text = configuration;
-    for (var other : values()) {
-      if (!exists.test(Path.of(other.home))) {
-        text =
-            text.replaceAll(
-                "(?m)^( +data_dir: ['\"]?)%s(?=['\"]?$)".formatted(other.dataDirectory()),
-                "$1" + dataDirectory());
-      }
-    }
-    return text;
+    var foreign =
+        Stream.of(values())
+            .filter(it -> !exists.test(Path.of(it.home)))
+            .map(HostLayout::dataDirectory)
+            .toList();
+    return new YamlText(configuration)
+        .rewriting(it ->
+            it.path().equals("postgresql.data_dir") && foreign.contains(it.text())
+                ? it.written().replace(it.text(), dataDirectory())
+                : it.written())
+        .text();
   }
 }

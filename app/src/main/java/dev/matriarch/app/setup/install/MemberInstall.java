@@ -26,6 +26,7 @@ import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.config.yaml.YamlText;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -34,8 +35,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
@@ -305,15 +304,17 @@ public final class MemberInstall {
 
   private static String withTlsFilesIn(
       MemberFolder place, String keyEndings, String configuration) {
-    var text = configuration;
-    for (var name : Stream.concat(TLS_FILES.stream(), MemberFolder.ETCD_FILES.stream()).toList()) {
-      var quoted = "'" + place.file(name).toAbsolutePath().toString().replace("'", "''") + "'";
-      text =
-          text.replaceAll(
-              "(?<=(?:%s): )(['\"]?)%s\\1(?![\\w.-])"
-                  .formatted(keyEndings, Pattern.quote(ETC + "/" + name)),
-              Matcher.quoteReplacement(quoted));
-    }
-    return text;
+    var names = Stream.concat(TLS_FILES.stream(), MemberFolder.ETCD_FILES.stream()).toList();
+    return new YamlText(configuration)
+        .rewriting(value ->
+            names.stream()
+                .filter(it ->
+                    value.text().equals(ETC + "/" + it)
+                        && value.path().matches(".*(%s)".formatted(keyEndings)))
+                .map(
+                    it -> "'" + place.file(it).toAbsolutePath().toString().replace("'", "''") + "'")
+                .findFirst()
+                .orElse(value.written()))
+        .text();
   }
 }

@@ -1,17 +1,23 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.postgres.data.DataLayout;
+import dev.matriarch.postgres.data.LinkedDirectory;
+import dev.matriarch.postgres.data.Mounts;
+import dev.matriarch.postgres.data.WalLocation;
 import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Whether a new copy fits beside a data directory that is kept. The copy is assumed to be as large
@@ -24,26 +30,90 @@ import java.util.Set;
 public record CloneSpace(Path dataDir, long keptBytes, Optional<String> shortage) {
   private static final long MEGABYTE = 1024 * 1024;
 
+  /** The places are named as in {@link #sizes}. */
+  public record Disk(String directory, List<String> places, long freeBytes) {
+    public long needed(Map<String, Long> sizes) {
+      return places.stream().mapToLong(it -> sizes.getOrDefault(it, 0L)).sum();
+    }
+  }
+
   /** Walks the directory, which may take seconds; empty: it holds nothing. */
   public static Optional<CloneSpace> of(Path dataDir) throws IOException {
     if (!NonEmpty.is(dataDir)) {
       return Optional.empty();
     }
     var real = dataDir.toRealPath();
-    var sizes = new Sizes(real);
-    Files.walkFileTree(real, Set.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, sizes);
-    var shortage = Optional.<String>empty();
-    for (var needed : sizes.needed.entrySet()) {
-      var free = needed.getKey().getUsableSpace();
-      if (free < needed.getValue()) {
-        shortage =
-            Optional.of(
-                "not enough disk space: the old data directory is kept, and the copy needs about %d MB on %s, where %d MB are free. Free some space, or stop the agent and remove %s yourself."
+    var sizes = sizes(real);
+    var shortage =
+        disks(real).stream()
+            .filter(it -> it.freeBytes() < it.needed(sizes))
+            .findFirst()
+            .map(it ->
+                "not enough disk space: the old data directory is kept, and the copy needs about %d MB beside %s, where %d MB are free. Free some space, or stop the agent and remove %s yourself."
                     .formatted(
-                        needed.getValue() / MEGABYTE, needed.getKey(), free / MEGABYTE, real));
-      }
+                        it.needed(sizes) / MEGABYTE,
+                        it.directory(),
+                        it.freeBytes() / MEGABYTE,
+                        real));
+    var all = sizes.values().stream().mapToLong(it -> it).sum();
+    return Optional.of(new CloneSpace(real, all, shortage));
+  }
+
+  /** The file systems of the data and the tablespaces, each named by one of its directories. */
+  public static List<Disk> disks(Path dataDir) throws IOException {
+    var places = places(dataDir);
+    places.remove(WalLocation.LINK);
+    var byDevice = new LinkedHashMap<Object, List<String>>();
+    for (var place : places.entrySet()) {
+      byDevice
+          .computeIfAbsent(Mounts.device(place.getValue()), _ -> new ArrayList<>())
+          .add(place.getKey());
     }
-    return Optional.of(new CloneSpace(real, sizes.all, shortage));
+    var disks = new ArrayList<Disk>();
+    for (var names : byDevice.values()) {
+      var directory = Objects.requireNonNull(places.get(names.getFirst()));
+      disks.add(new Disk(directory.toString(), names, directory.toFile().getUsableSpace()));
+    }
+    return disks;
+  }
+
+  /**
+   * The bytes of each tablespace by its OID, and of the data directory by an empty name. What a
+   * copy does not have, the WAL and other disks that are mounted there, is counted as {@code
+   * pg_wal}. A server may be running in the directory.
+   */
+  public static Map<String, Long> sizes(Path dataDir) throws IOException {
+    var sizes = new HashMap<String, Long>();
+    var mounts = Mounts.read();
+    for (var place : places(dataDir).entrySet()) {
+      var notCopied = new ArrayList<>(mounts.within(place.getValue()));
+      notCopied.remove(place.getValue());
+      notCopied.add(place.getValue().resolve(WalLocation.LINK));
+      Files.walkFileTree(
+          place.getValue(),
+          new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+              var isCopied = notCopied.stream().noneMatch(file::startsWith);
+              sizes.merge(
+                  isCopied ? place.getKey() : WalLocation.LINK, attributes.size(), Long::sum);
+              return FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException failure) {
+              return FileVisitResult.CONTINUE;
+            }
+          });
+    }
+    return sizes;
+  }
+
+  private static Map<String, Path> places(Path dataDir) throws IOException {
+    var real = DataLayout.place(dataDir);
+    var places = new TreeMap<>(Map.of("", real));
+    LinkedDirectory.of(real).forEach(it -> places.put(it.name(), it.target()));
+    return places;
   }
 
   /** For the operator. */
@@ -71,39 +141,5 @@ public record CloneSpace(Path dataDir, long keptBytes, Optional<String> shortage
             "not enough disk space: less than %d MB were left in %s. Enlarge the disk, or free some space"
                 .formatted(reserve / MEGABYTE, directory))
         : Optional.empty();
-  }
-
-  private static final class Sizes extends SimpleFileVisitor<Path> {
-    private final Path wal;
-    private final Map<Path, FileStore> stores = new HashMap<>();
-    private final Map<FileStore, Long> needed = new HashMap<>();
-    private long all;
-
-    Sizes(Path dataDir) {
-      wal = dataDir.resolve("pg_wal");
-    }
-
-    @Override
-    public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
-        throws IOException {
-      stores.put(directory, Files.getFileStore(directory));
-      return FileVisitResult.CONTINUE;
-    }
-
-    @Override
-    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-      all += attributes.size();
-      var store = stores.get(file.getParent());
-      if (store != null && !file.startsWith(wal)) {
-        needed.merge(store, attributes.size(), Long::sum);
-      }
-      return FileVisitResult.CONTINUE;
-    }
-
-    /** A running server removes files meanwhile. */
-    @Override
-    public FileVisitResult visitFileFailed(Path file, IOException failure) {
-      return FileVisitResult.CONTINUE;
-    }
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.replacement;
 
 import dev.matriarch.postgres.data.LinkedDirectory;
+import dev.matriarch.postgres.data.Mounts;
 import dev.matriarch.postgres.data.MoveAside;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ record Deletion(Path directory, List<Path> deleted, List<Path> kept) {
       if (inUse.stream().anyMatch(it -> it.startsWith(each))) {
         throw new StepFailure("%s has files that %s uses".formatted(each, dataDir));
       }
-      var mounts = DataLayout.mountPoints(each);
+      var mounts = Mounts.read().within(each);
       if (!mounts.isEmpty()) {
         throw new StepFailure(
             "%s is a mount point. Unmount it first.".formatted(mounts.getFirst()));

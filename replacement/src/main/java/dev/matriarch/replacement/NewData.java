@@ -1,8 +1,8 @@
 package dev.matriarch.replacement;
 
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.data.BrokenLink;
 import dev.matriarch.postgres.data.DataFlush;
+import dev.matriarch.postgres.data.DataLayout;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.file.GenerationFile;
 import dev.matriarch.postgres.file.IncarnationFile;
@@ -54,7 +54,7 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
   public static boolean isComplete(Path directory) throws IOException {
     return PgVersion.majorOf(directory).isPresent()
         && Files.isDirectory(directory.resolve("pg_wal/archive_status"))
-        && BrokenLink.in(directory).isEmpty();
+        && DataLayout.of(directory).links().stream().noneMatch(DataLayout.Link::isBroken);
   }
 
   /** Changes nothing. */

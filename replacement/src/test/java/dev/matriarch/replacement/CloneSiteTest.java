@@ -2,6 +2,7 @@ package dev.matriarch.replacement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.TestMount;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,11 +21,11 @@ class CloneSiteTest {
       Files.createSymbolicLink(
           Files.createDirectory(data.resolve("pg_tblspc")).resolve("7"),
           disk.path().resolve("space"));
-      assertThat(CloneSite.of(data).problems(CloneSite.sizes(data))).isEmpty();
+      assertThat(CloneSite.of(data).problems(CloneSpace.sizes(data))).isEmpty();
 
       Files.write(tables.resolve("1"), new byte[2 << 20]);
 
-      assertThat(CloneSite.of(data).problems(CloneSite.sizes(data)))
+      assertThat(CloneSite.of(data).problems(CloneSpace.sizes(data)))
           .singleElement()
           .asString()
           .contains("2 MB beside " + disk.path());

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.postgres.TestMount;
+import dev.matriarch.postgres.data.DataLayout;
+import dev.matriarch.postgres.data.LayoutRules;
 import dev.matriarch.postgres.data.MoveAside;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,7 +52,7 @@ class DeletionTest {
 
   @Test
   void theCheckNamesForeignFiles() throws IOException {
-    assertThat(String.join("\n", DataLayout.problems(data)))
+    assertThat(String.join("\n", LayoutRules.obstaclesToRestore(DataLayout.of(data))))
         .hasLineCount(2)
         .contains(": notes.", ": PG_13_1, PG_15_6, dumps.");
   }
@@ -59,7 +61,7 @@ class DeletionTest {
   void theCheckNamesMountPointsAtAndInTheDirectories() throws IOException {
     try (var wal = TestMount.at(folder.resolve("wal"), 1);
         var inner = TestMount.at(data.resolve("a disk"), 1)) {
-      assertThat(String.join("\n", DataLayout.problems(data)))
+      assertThat(String.join("\n", LayoutRules.obstaclesToRestore(DataLayout.of(data))))
           .contains(
               wal.path() + " is a mount point, and cannot",
               inner.path() + " is a mount point, and would");

@@ -1,6 +1,7 @@
 package dev.matriarch.upgrade;
 
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.LinkedDirectory;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
@@ -128,7 +129,7 @@ final class Snapshot {
 
   /** The new tablespace directories also hold the snapshot's subdirectory of the old version. */
   void deleteFromTablespaces(int newMajor) throws IOException {
-    for (var tablespace : UpgradeDirectories.list(path().resolve("pg_tblspc"))) {
+    for (var tablespace : LinkedDirectory.tablespaces(path())) {
       for (var version : UpgradeDirectories.list(tablespace)) {
         if (!version.getFileName().toString().startsWith("PG_%d_".formatted(newMajor))) {
           UpgradeDirectories.delete(version);

@@ -3,12 +3,15 @@ package dev.matriarch.upgrade;
 import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.data.DataFlush;
+import dev.matriarch.postgres.data.DataLayout;
 import dev.matriarch.postgres.data.DirectorySwap;
+import dev.matriarch.postgres.data.FileClass;
+import dev.matriarch.postgres.data.LayoutRules;
+import dev.matriarch.postgres.data.LinkedDirectory;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.GenerationFile;
-import dev.matriarch.replacement.DataLayout;
 import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,7 +22,6 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -32,11 +34,6 @@ record UpgradeDirectories(Path data, String suffix) {
   private static final String WORK = "-work";
   private static final int SOCKET_PATH_MAX = 107;
 
-  /** What belongs to the old server, or to the agent's view of the old data. */
-  private static final Pattern NOT_CARRIED_OVER =
-      Pattern.compile(
-          "base|global|log|lost\\+found|PG_VERSION|pg_[a-z_]+|pgsql_tmp.*|postmaster\\..*|.*\\.signal|promote|backup_.*|tablespace_map.*|current_logfiles|matriarch\\..*|\\.s\\.PGSQL.*");
-
   /** Records the suffix, which allows {@link #deleteAll} to delete the directories. */
   static UpgradeDirectories of(PostgresHost host, String suffix) throws IOException {
     // It may come from another agent, and becomes a part of paths.
@@ -44,7 +41,7 @@ record UpgradeDirectories(Path data, String suffix) {
       throw new StepFailure("invalid directory suffix " + suffix);
     }
     host.ownDirectories().add(suffix);
-    return new UpgradeDirectories(DirectorySwap.place(host.dataDir()), suffix);
+    return new UpgradeDirectories(DataLayout.place(host.dataDir()), suffix);
   }
 
   /** The new data. */
@@ -62,17 +59,11 @@ record UpgradeDirectories(Path data, String suffix) {
   }
 
   private Path beside(Path directory) {
-    return directory.resolveSibling(directory.getFileName() + suffix);
+    return MoveAside.beside(directory, suffix);
   }
 
   List<String> problems() throws IOException {
-    var problems = new ArrayList<>(DataLayout.problems(data));
-    var links = MoveAside.linksIn(data);
-    list(data.resolve("pg_tblspc")).stream()
-        .filter(it -> !links.containsKey(it))
-        .forEach(it ->
-            problems.add(
-                "the tablespace %s is inside the data directory. Move it out.".formatted(it)));
+    var problems = new ArrayList<>(LayoutRules.obstaclesToUpgrade(DataLayout.of(data)));
     if (work().resolve(".s.PGSQL.50432").toString().length() > SOCKET_PATH_MAX) {
       problems.add("the path %s is too long to hold a socket".formatted(work()));
     }
@@ -82,10 +73,10 @@ record UpgradeDirectories(Path data, String suffix) {
   /** Gives {@code cluster} the links to the new tablespace directories. */
   void linkTablespaces(Path cluster) throws IOException {
     var links = createDirectory(cluster.resolve("pg_tblspc"));
-    for (var link : MoveAside.linksIn(data).entrySet()) {
-      if (!link.getKey().endsWith("pg_wal")) {
+    for (var linked : LinkedDirectory.of(data)) {
+      if (!linked.isWal()) {
         Files.createSymbolicLink(
-            links.resolve(link.getKey().getFileName()), createDirectory(beside(link.getValue())));
+            links.resolve(linked.name()), createDirectory(beside(linked.target())));
       }
     }
   }
@@ -112,7 +103,7 @@ record UpgradeDirectories(Path data, String suffix) {
    */
   void complete(long generation) throws IOException {
     for (var entry : list(data)) {
-      if (!NOT_CARRIED_OVER.matcher(entry.getFileName().toString()).matches()) {
+      if (FileClass.of(entry).survivesUpgrade()) {
         FileTree.walk(
             entry,
             (each, _) ->
@@ -133,10 +124,10 @@ record UpgradeDirectories(Path data, String suffix) {
    * them. They hold no data of their own: table files in them are links.
    */
   static void deleteAll(PostgresHost host) throws IOException {
-    var data = DirectorySwap.place(host.dataDir());
+    var data = DataLayout.place(host.dataDir());
     var left = new ArrayList<Path>();
-    for (var place :
-        Stream.concat(Stream.of(data), MoveAside.linksIn(data).values().stream()).toList()) {
+    var linked = LinkedDirectory.of(data).stream().map(LinkedDirectory::target);
+    for (var place : Stream.concat(Stream.of(data), linked).toList()) {
       host.ownDirectories().beside(place).stream()
           .filter(it -> it.toString().matches(".*\\.%s(%s)?".formatted(REASON, WORK)))
           .forEach(left::add);

@@ -8,7 +8,6 @@ import dev.matriarch.postgres.data.FillPeriod;
 import dev.matriarch.postgres.data.KeptConfiguration;
 import dev.matriarch.postgres.data.LeaderFiles;
 import dev.matriarch.postgres.data.LinkedDirectory;
-import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.ReplicaDirectories;
 import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.postgres.file.NewDataDir;
@@ -95,7 +94,8 @@ sealed interface RestoreDestination {
       mark.set(RebuildMark.Work.DELTA, dataDir);
       Files.deleteIfExists(dataDir.resolve("postmaster.pid"));
       // pgBackRest fails on a link that root has made.
-      for (var link : MoveAside.linksIn(dataDir).keySet()) {
+      for (var linked : LinkedDirectory.of(dataDir)) {
+        var link = linked.link();
         var argv =
             List.of("ln", "-sfT", "--", Files.readSymbolicLink(link).toString(), link.toString());
         StepFailure.unless(

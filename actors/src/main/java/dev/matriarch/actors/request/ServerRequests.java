@@ -4,6 +4,8 @@ import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Precheck;
+import dev.matriarch.postgres.data.DataLayout;
+import dev.matriarch.postgres.data.LayoutRules;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.backup.DeltaRules;
 import dev.matriarch.protocol.node.state.NodeTask;
@@ -16,9 +18,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.backup.BackupReport;
-import dev.matriarch.replacement.DataLayout;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -135,7 +135,7 @@ public record ServerRequests(
     if (unusable.isPresent() || request.delta() || !NonEmpty.is(host.dataDir())) {
       return unusable;
     }
-    var unmovable = DataLayout.obstacle(host.dataDir(), Files::isWritable);
+    var unmovable = LayoutRules.obstaclesToMove(DataLayout.of(host.dataDir())).stream().findFirst();
     if (unmovable.isPresent()) {
       return unmovable.map(ServerRequests::failed);
     }

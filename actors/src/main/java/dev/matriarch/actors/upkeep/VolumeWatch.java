@@ -3,16 +3,19 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
+import dev.matriarch.postgres.data.LinkedDirectory;
+import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.file.ServerLogTail;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.status.server.DiskSpace;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Measures and records PostgreSQL's disks, and finds its log. Used by the supervisor only. */
 public final class VolumeWatch {
@@ -52,21 +55,23 @@ public final class VolumeWatch {
 
   private void check() {
     var log = new ServerLogTail(host.resources().guardian().serverLog(), host.dataDir()).current();
-    var disks = measure(host.dataDir().toFile());
+    var disks = measure(host.dataDir());
     found = new Found(disks, Optional.of(log.toString()));
     problems.report("disk space", DiskSpace.shortage(disks));
   }
 
-  private static List<DiskSpace> measure(File data) {
-    var tablespaces =
-        Stream.ofNullable(new File(data, "pg_tblspc").listFiles())
-            .flatMap(Arrays::stream)
-            .sorted()
-            .map(it -> space("tablespace " + it.getName(), it));
-    return Stream.concat(
-            Stream.of(space("data", data), space("wal", new File(data, "pg_wal"))), tablespaces)
-        .flatMap(Optional::stream)
-        .toList();
+  private static List<DiskSpace> measure(Path data) {
+    var disks = new ArrayList<DiskSpace>();
+    space("data", data.toFile()).ifPresent(disks::add);
+    space("wal", data.resolve(WalLocation.LINK).toFile()).ifPresent(disks::add);
+    try {
+      for (var link : LinkedDirectory.tablespaces(data)) {
+        space("tablespace " + link.getFileName(), link.toFile()).ifPresent(disks::add);
+      }
+    } catch (IOException | UncheckedIOException _) {
+      // The data is being replaced, or its disk has failed, which the probe reports.
+    }
+    return List.copyOf(disks);
   }
 
   /** Empty if the directory does not exist, as before a clone. */

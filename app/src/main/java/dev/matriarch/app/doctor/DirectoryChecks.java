@@ -7,14 +7,16 @@ import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.NonEmpty;
 import dev.matriarch.postgres.data.DataDirectoryMode;
+import dev.matriarch.postgres.data.DataLayout;
 import dev.matriarch.postgres.data.InaccessibleFiles;
+import dev.matriarch.postgres.data.LayoutRules;
+import dev.matriarch.postgres.data.LinkedDirectory;
+import dev.matriarch.postgres.data.Mounts;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.RunningPostmaster;
-import dev.matriarch.replacement.DataLayout;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -138,26 +140,44 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
     }
   }
 
-  /** Places of the data and the tablespaces that keep a clone or a backup from working. */
+  /** What a clone, a restore and an upgrade would refuse, and what makes a backup fail. */
   static List<Finding> layout(Path dataDir, AgentUser account) {
-    var findings = new ArrayList<Finding>();
-    try (var tablespaces = Files.list(dataDir.resolve("pg_tblspc"))) {
-      for (var link : tablespaces.filter(Files::isSymbolicLink).sorted().toList()) {
-        if (link.toRealPath().startsWith(dataDir.toRealPath())) {
-          findings.add(
-              DIRECTORIES.warning(
-                  "the tablespace %s is inside the data directory, which makes backups and clones fail"
-                      .formatted(link.toRealPath()),
-                  "Move its tables to a tablespace outside, and drop it."));
-        }
-      }
-      DataLayout.obstacle(dataDir, account::canWrite)
-          .ifPresent(
-              it -> findings.add(DIRECTORIES.warning("this member cannot be reinitialized", it)));
-    } catch (IOException _) {
-      // There is no data yet, or the check of the data directory reports the cause.
+    if (!Files.isDirectory(dataDir.resolve(LinkedDirectory.TABLESPACES))) {
+      return List.of(); // there is no data yet
     }
-    return findings;
+    DataLayout layout;
+    try {
+      layout = DataLayout.of(dataDir, account::canWrite);
+    } catch (IOException _) {
+      return List.of(); // the check of the data directory reports the cause
+    }
+    var findings = new ArrayList<Finding>();
+    layout.links().stream()
+        .map(DataLayout.Link::directory)
+        .filter(it -> it.place() == LinkedDirectory.Place.INSIDE)
+        .filter(it -> !it.isWal() && !it.target().equals(it.link()))
+        .forEach(it ->
+            findings.add(
+                DIRECTORIES.warning(
+                    "the tablespace %s is inside the data directory, which makes backups and clones fail"
+                        .formatted(it.target()),
+                    "Move its tables to a tablespace outside, and drop it.")));
+    var ofMove = LayoutRules.obstaclesToMove(layout);
+    var ofRestore = LayoutRules.obstaclesToRestore(layout);
+    if (!ofMove.isEmpty()) {
+      findings.add(
+          DIRECTORIES.warning("this member cannot be reinitialized", String.join(" ", ofMove)));
+    }
+    for (var obstacle : LayoutRules.obstaclesToUpgrade(layout)) {
+      if (!ofMove.contains(obstacle)) {
+        var refused = ofRestore.contains(obstacle) ? "a restore or upgrade" : "an upgrade";
+        findings.add(
+            DIRECTORIES.note(
+                "%s would be refused: %s".formatted(refused, obstacle),
+                "See operation/replacing-data.md in the manual."));
+      }
+    }
+    return List.copyOf(findings);
   }
 
   static List<Finding> inaccessible(Path dataDir, AgentUser account) {
@@ -252,7 +272,8 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
 
   private static Optional<Finding> durable(String key, Path directory) {
     try {
-      return fileSystemType(nearestExisting(directory).toRealPath())
+      return Mounts.read()
+          .typeOf(nearestExisting(directory).toRealPath())
           .filter(IN_MEMORY::contains)
           .map(type ->
               DIRECTORIES.warning(
@@ -264,17 +285,6 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
               "could not determine the file system of %s: %s".formatted(key, e.getMessage()),
               "Make sure that %s survives a reboot.".formatted(directory)));
     }
-  }
-
-  /** Of several mounts on one directory the last is visible, but Java's FileStore has the first. */
-  private static Optional<String> fileSystemType(Path real) throws IOException {
-    return new String(Files.readAllBytes(Path.of("/proc/self/mounts")), StandardCharsets.UTF_8)
-        .lines()
-        .map(it -> it.split(" ", -1))
-        .filter(
-            it -> it[1].equals("/") || (real + "/").startsWith(it[1].replace("\\040", " ") + "/"))
-        .reduce((one, later) -> later[1].length() >= one[1].length() ? later : one)
-        .map(it -> it[2]);
   }
 
   private static Path parent(Path path) {

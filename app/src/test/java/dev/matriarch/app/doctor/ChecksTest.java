@@ -98,6 +98,16 @@ final class ChecksTest {
   }
 
   @Test
+  void whatARestoreWouldRefuseIsNoted() throws IOException {
+    write("wal/notes", "");
+    Files.createDirectories(folder.resolve("data/pg_tblspc"));
+    Files.createSymbolicLink(folder.resolve("data/pg_wal"), folder.resolve("wal"));
+
+    assertThat(texts(DirectoryChecks.layout(folder.resolve("data"), AgentUser.OWN), Status.NOTE))
+        .satisfiesExactly(it -> assertThat(it).contains("a restore or upgrade", "cluster: notes."));
+  }
+
+  @Test
   void theCopyOfARestoreIsNotCalledOldData() throws IOException {
     write("data.20270314T020000.restore/PG_VERSION", "17");
     write("data.20270314T030000.replaced/PG_VERSION", "17");

@@ -1,6 +1,6 @@
 package dev.matriarch.backup.dump;
 
-import dev.matriarch.postgres.data.DirectorySwap;
+import dev.matriarch.postgres.data.DataLayout;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.os.OsUser;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import java.util.List;
  */
 public record DumpFiles(Path directory, String name) {
   public static Path directoryFor(Path dataDir) throws IOException {
-    var real = DirectorySwap.place(dataDir);
+    var real = DataLayout.place(dataDir);
     return real.resolveSibling(real.getFileName() + ".dumps");
   }
 

@@ -1,8 +1,9 @@
 package dev.matriarch.backup.restore;
 
+import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.replacement.CloneSite;
-import dev.matriarch.replacement.DataLayout;
+import dev.matriarch.postgres.data.DataLayout;
+import dev.matriarch.postgres.data.LayoutRules;
 import dev.matriarch.replacement.MemberFacts;
 import dev.matriarch.replacement.StepFailure;
 import dev.matriarch.replacement.UpgradeLinks;
@@ -16,9 +17,10 @@ import java.util.List;
 record MembersCheck(PostgresHost host, UpgradeLinks links) {
   /** Fails with one line for each problem. */
   void run(Path restored) throws IOException {
-    var sizes = new HashMap<>(CloneSite.sizes(restored));
+    var sizes = new HashMap<>(CloneSpace.sizes(restored));
     // A member also refuses a clone unless it has room for the size of its old data.
-    CloneSite.sizes(host.dataDir()).forEach((place, bytes) -> sizes.merge(place, bytes, Math::max));
+    CloneSpace.sizes(host.dataDir())
+        .forEach((place, bytes) -> sizes.merge(place, bytes, Math::max));
     var problems = new ArrayList<String>();
     MemberFacts.ofOthers(links)
         .forEach((member, facts) ->
@@ -30,7 +32,7 @@ record MembersCheck(PostgresHost host, UpgradeLinks links) {
     if (!problems.isEmpty()) {
       problems.add("To continue without a member, stop its agent and use --ignore-unreachable.");
     }
-    problems.addAll(0, DataLayout.problems(host.dataDir()));
+    problems.addAll(0, LayoutRules.obstaclesToRestore(DataLayout.of(host.dataDir())));
     StepFailure.ifAny(problems);
   }
 }

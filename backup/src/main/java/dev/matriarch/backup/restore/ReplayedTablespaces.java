@@ -1,8 +1,8 @@
 package dev.matriarch.backup.restore;
 
-import dev.matriarch.postgres.data.DirectorySwap;
+import dev.matriarch.postgres.data.DataLayout;
+import dev.matriarch.postgres.data.DirectoryMover;
 import dev.matriarch.postgres.data.LinkedDirectory;
-import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +34,7 @@ record ReplayedTablespaces(Path dataDir, Path copy, String suffix) {
       for (var directory : linked.ownDirectories()) {
         if (isNewerThanCopy(directory) && !isLinkedByOtherData(linked.target())) {
           // The member's server can create a tablespace there at any time.
-          Files.move(directory, renamed);
+          DirectoryMover.rename(directory, renamed);
           deleteTree(renamed);
         } else {
           LOG.warn(
@@ -48,10 +48,11 @@ record ReplayedTablespaces(Path dataDir, Path copy, String suffix) {
 
   /** The member's data, or a copy or old data beside it. */
   private boolean isLinkedByOtherData(Path location) throws IOException {
-    var own = DirectorySwap.place(dataDir);
+    var own = DataLayout.place(dataDir);
     try (var siblings = Files.list(DurableFiles.parentOf(own))) {
       for (var other : siblings.filter(it -> it.toString().startsWith(own.toString())).toList()) {
-        if (!other.equals(copy) && MoveAside.linksIn(other).containsValue(location)) {
+        if (!other.equals(copy)
+            && LinkedDirectory.of(other).stream().anyMatch(it -> it.target().equals(location))) {
           return true;
         }
       }

@@ -6,8 +6,10 @@ import dev.matriarch.backup.repository.BackupManifest;
 import dev.matriarch.backup.repository.BackupRestore;
 import dev.matriarch.backup.repository.PgBackRest;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.DataLayout;
 import dev.matriarch.postgres.data.DirectorySwap;
 import dev.matriarch.postgres.data.KeptConfiguration;
+import dev.matriarch.postgres.data.LayoutRules;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.GenerationFile;
@@ -16,7 +18,6 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.restore.RestorePlan;
-import dev.matriarch.replacement.DataLayout;
 import dev.matriarch.replacement.DiskReserve;
 import dev.matriarch.replacement.StepFailure;
 import java.io.IOException;
@@ -42,7 +43,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   private static final int SOCKET_PATH_MAX = 107;
 
   Path path() throws IOException {
-    return beside(DirectorySwap.place(host.dataDir()));
+    return beside(DataLayout.place(host.dataDir()));
   }
 
   CopyServer server() throws IOException {
@@ -53,7 +54,9 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   List<String> problems(long bytes) throws IOException {
     var problems =
         new ArrayList<String>(
-            plan.isDisposable() ? List.of() : DataLayout.problems(host.dataDir()));
+            plan.isDisposable()
+                ? List.of()
+                : LayoutRules.obstaclesToRestore(DataLayout.of(host.dataDir())));
     all().stream()
         .map(DurableFiles::parentOf)
         .filter(it -> !Files.isDirectory(it) || !Files.isWritable(it))
@@ -200,7 +203,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   }
 
   private Path beside(Path directory) {
-    return directory.resolveSibling(directory.getFileName() + plan.suffix());
+    return MoveAside.beside(directory, plan.suffix());
   }
 
   private static Set<PosixFilePermission> mode() {

@@ -2,6 +2,7 @@ package dev.matriarch.backup.restore;
 
 import dev.matriarch.backup.repository.BackupManifest;
 import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.LinkedDirectory;
 import dev.matriarch.postgres.data.MoveAside;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.ExpectedWal;
@@ -104,9 +105,9 @@ public record RestorePlanner(PostgresHost host, NodeView view) {
   }
 
   private Set<String> tablespacesInUse() throws IOException {
-    return MoveAside.linksIn(host.dataDir()).keySet().stream()
-        .map(it -> String.valueOf(it.getFileName()))
-        .filter(it -> !it.equals("pg_wal"))
+    return LinkedDirectory.of(host.dataDir()).stream()
+        .filter(it -> !it.isWal())
+        .map(LinkedDirectory::name)
         .collect(Collectors.toSet());
   }
 }

@@ -17,7 +17,7 @@ public record DataFlush(Path directory) {
   public Outcome run(Duration timeout) throws IOException {
     var real = directory.toRealPath();
     var argv = new ArrayList<>(List.of("sync", "--file-system", real.toString()));
-    MoveAside.linksIn(real).values().forEach(it -> argv.add(it.toString()));
+    LinkedDirectory.of(real).forEach(it -> argv.add(it.target().toString()));
     return PgCommand.of(Optional.empty(), argv).runToSuccess(timeout);
   }
 }

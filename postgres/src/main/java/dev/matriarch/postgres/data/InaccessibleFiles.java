@@ -1,16 +1,23 @@
 package dev.matriarch.postgres.data;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Finds what a clone, a backup or pg_rewind cannot handle in a data directory, its WAL directory
@@ -23,18 +30,10 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
   private static final String GIVE_ACCESS =
       "Give the owner of the data directory read and write access to it (chown, chmod u+rw).";
 
-  /**
-   * For find and for PostgreSQL. Relation files are nearly all files, and the server creates them.
-   * At a mount point's {@code lost+found}, pg_rewind ends before any change, and a clone works.
-   */
-  private static final String SKIPPED =
-      ".*/(lost[+]found|(base|PG_[^/]+)/[0-9]+/[0-9]+(_[a-z]+)?([.][0-9]+)?)";
+  /** {@code S_IFMT} and {@code S_IFSOCK}. */
+  private static final int FILE_TYPE = 0xF000;
 
-  /** What pg_rewind does not read on its source, and only removes from its target. */
-  private static final String NOT_COPIED =
-      "[.]/(.+/pgsql_tmp.*|pg_(dynshmem|notify|replslot|serial|snapshots|stat_tmp|subtrans)/.+"
-          + "|(.+/)?(pg_internal[.]init[^/]*|backup_label|backup_manifest|tablespace_map"
-          + "|(postgresql[.]auto[.]conf|current_logfiles)[.]tmp|postmaster[.](pid|opts)))";
+  private static final int SOCKET_TYPE = 0xC000;
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -63,6 +62,20 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
        WHERE NOT isdir AND (size > 0 OR current_setting('server_version_num')::int >= 140000)
       """;
 
+  private enum Access {
+    READ("-r", PosixFilePermission.OWNER_READ),
+    WRITE("-w", PosixFilePermission.OWNER_WRITE),
+    ENTER("-x", PosixFilePermission.OWNER_EXECUTE);
+
+    private final String option;
+    private final PosixFilePermission ofOwner;
+
+    Access(String option, PosixFilePermission ofOwner) {
+      this.option = option;
+      this.ofOwner = ofOwner;
+    }
+  }
+
   /** What is wrong with an entry. */
   public enum Kind {
     UNREADABLE,
@@ -75,8 +88,9 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
    * A file or directory.
    *
    * @param path relative to the data directory
+   * @param isSetAside it waits with the {@link OwnFiles} during a rewind
    */
-  public record Entry(String path, boolean isDirectory, Kind kind) {
+  public record Entry(String path, boolean isDirectory, Kind kind, boolean isSetAside) {
     /** A clause to follow its description. */
     public String effect() {
       return switch (kind) {
@@ -98,59 +112,92 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
 
   /** Empty also if the search fails. It does not enter the directories that it returns. */
   public List<Entry> find() {
-    var root = dataDir.toAbsolutePath() + "/";
-    var argv = new ArrayList<>(List.of("find", "-H", root));
-    links().forEach(it -> argv.add(it.toString()));
-    // The test of -links fails for a file that the server has removed meanwhile.
-    var expression =
-        "-regextype posix-extended -regex "
-            + SKIPPED
-            + " -prune -o ( -type l -o -type s ) -printf r%y%p\\n -o ( -type f -o -type d )"
-            + " ( ! -readable -o ! -writable -o -type d ! -executable ) -links +0 -prune"
-            + " ( -readable ( -type f -o -executable ) -printf r -o -printf - ) -printf %y%p\\n";
-    argv.addAll(List.of(expression.split(" ", -1)));
-    return PgCommand.of(osUser, argv).run(TIMEOUT) instanceof PgCommand.Result.Exited it
-        ? it.stdout().lines().flatMap(line -> parse(line, root)).filter(this::matters).toList()
-        : List.of();
-  }
-
-  private static Stream<Entry> parse(String line, String root) {
-    if (!line.startsWith(root, 2)) {
-      return Stream.empty();
-    }
-    var kind =
-        switch (line.charAt(1)) {
-          case 'l' -> Kind.LINK;
-          case 's' -> Kind.SOCKET;
-          default -> line.charAt(0) == 'r' ? Kind.UNWRITABLE : Kind.UNREADABLE;
-        };
-    return Stream.of(new Entry(line.substring(2 + root.length()), line.charAt(1) == 'd', kind));
-  }
-
-  private boolean matters(Entry entry) {
-    return switch (entry.kind()) {
-      case UNREADABLE, SOCKET -> true;
-      case UNWRITABLE -> !isSetAside(entry);
-      case LINK -> new OwnFiles(dataDir).isOwn(top(entry));
-    };
-  }
-
-  /** Moving a directory takes write access to it. */
-  private boolean isSetAside(Entry entry) {
-    return new OwnFiles(dataDir).keeps(top(entry))
-        && (!entry.isDirectory() || entry.path().contains("/"));
-  }
-
-  private Path top(Entry entry) {
-    return dataDir.resolve(entry.path().replaceFirst("/.*", ""));
-  }
-
-  private List<Path> links() {
     try {
-      return List.copyOf(MoveAside.linksIn(dataDir.toAbsolutePath()).keySet());
+      var layout = DataLayout.of(dataDir);
+      var found = new ArrayList<Entry>();
+      search(layout, layout.data().path(), found);
+      return List.copyOf(found);
     } catch (IOException _) {
-      return List.of(); // the search reports pg_tblspc
+      return List.of();
     }
+  }
+
+  /** Of the links, it follows only {@code pg_wal} and the tablespaces. */
+  private void search(DataLayout layout, Path path, List<Entry> found) throws IOException {
+    var isLinkedDirectory =
+        layout.outside().stream().anyMatch(it -> it.directory().link().equals(path));
+    var options = isLinkedDirectory ? new LinkOption[0] : new LinkOption[] {NOFOLLOW_LINKS};
+    try {
+      var file = Files.readAttributes(path, PosixFileAttributes.class, options);
+      var kind = defect(path, file);
+      // The server may have removed it meanwhile.
+      if (kind.isPresent() && Files.exists(path, NOFOLLOW_LINKS)) {
+        entry(layout, path, file.isDirectory(), kind.get()).ifPresent(found::add);
+      } else if (file.isDirectory()) {
+        try (var children = Files.newDirectoryStream(path, InaccessibleFiles::mayBeStray)) {
+          for (var child : children) {
+            search(layout, child, found);
+          }
+        }
+      }
+    } catch (FileSystemException | DirectoryIteratorException _) {
+      // It has been removed, or is damaged. Neither hides the other entries.
+    }
+  }
+
+  private static boolean mayBeStray(Path path) {
+    return !FileClass.NEVER_STRAY.matcher(path.toString()).matches();
+  }
+
+  private Optional<Kind> defect(Path path, PosixFileAttributes file) throws IOException {
+    if (file.isSymbolicLink()) {
+      return Optional.of(Kind.LINK);
+    }
+    if (file.isOther()) {
+      var mode = (int) Files.getAttribute(path, "unix:mode", NOFOLLOW_LINKS);
+      return Optional.of(Kind.SOCKET).filter(_ -> (mode & FILE_TYPE) == SOCKET_TYPE);
+    }
+    if (!may(Access.READ, path, file) || (file.isDirectory() && !may(Access.ENTER, path, file))) {
+      return Optional.of(Kind.UNREADABLE);
+    }
+    return Optional.of(Kind.UNWRITABLE).filter(_ -> !may(Access.WRITE, path, file));
+  }
+
+  /**
+   * Root may do anything, so it lets PostgreSQL's user try, which also covers groups and ACLs. That
+   * takes a process, and is needed only for the rare file whose mode does not show it.
+   */
+  private boolean may(Access access, Path path, PosixFileAttributes file) {
+    if (osUser.isEmpty()) {
+      return switch (access) {
+        case READ -> Files.isReadable(path);
+        case WRITE -> Files.isWritable(path);
+        case ENTER -> Files.isExecutable(path);
+      };
+    }
+    if (file.owner().getName().equals(osUser.get())) {
+      return file.permissions().contains(access.ofOwner);
+    }
+    var test = PgCommand.of(osUser, List.of("test", access.option, path.toString()));
+    return !(test.run(TIMEOUT) instanceof PgCommand.Result.Exited it) || it.code() == 0;
+  }
+
+  /** Empty if the defect does no harm. */
+  private static Optional<Entry> entry(
+      DataLayout layout, Path path, boolean isDirectory, Kind kind) {
+    var relative = layout.data().path().relativize(path);
+    var top = layout.data().path().resolve(relative.getName(0));
+    // Moving a directory takes write access to it.
+    var isSetAside =
+        LayoutRules.keptInRewind(layout).contains(top) && !(isDirectory && path.equals(top));
+    var matters =
+        switch (kind) {
+          case UNREADABLE, SOCKET -> true;
+          case UNWRITABLE -> !isSetAside;
+          case LINK -> FileClass.of(top).survivesRewind();
+        };
+    return Optional.of(new Entry(relative.toString(), isDirectory, kind, isSetAside))
+        .filter(_ -> matters);
   }
 
   /** With the absolute path, and without the remedy. */
@@ -176,7 +223,8 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
       return Optional.empty();
     }
     try {
-      Sql.execute(source, OPEN_ALL, "^(%s|%s)$".formatted(SKIPPED, NOT_COPIED));
+      Sql.execute(
+          source, OPEN_ALL, "^(%s|%s)$".formatted(FileClass.NEVER_STRAY, FileClass.NOT_REWOUND));
     } catch (SQLException e) {
       var error = String.valueOf(e.getMessage()).replaceAll("(?s)^ERROR: |\\n.*", "");
       var where = "on its source %s: %s".formatted(sourceName, error);
@@ -199,7 +247,7 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
   /** A file that is not copied from the source is only removed, which needs no access to it. */
   private Optional<Entry> unwritable(Connection source) throws SQLException {
     for (var entry : find()) {
-      if (entry.kind() == Kind.LINK || entry.kind() == Kind.SOCKET || isSetAside(entry)) {
+      if (entry.kind() == Kind.LINK || entry.kind() == Kind.SOCKET || entry.isSetAside()) {
         continue;
       }
       if (entry.isDirectory() || isCopied(source, entry.path())) {
@@ -210,7 +258,7 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
   }
 
   private static boolean isCopied(Connection source, String path) throws SQLException {
-    return !("./" + path).matches(NOT_COPIED)
+    return !FileClass.NOT_REWOUND.matcher("./" + path).matches()
         && Sql.value(source, "SELECT size FROM pg_stat_file(?, true)", path).isPresent();
   }
 }

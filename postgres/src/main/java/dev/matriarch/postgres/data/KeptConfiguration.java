@@ -22,7 +22,7 @@ public record KeptConfiguration(Path dataDir, Path controlDir) {
     if (Files.notExists(from)) {
       return;
     }
-    try (var files = Files.newDirectoryStream(from, OwnFiles::isConfiguration)) {
+    try (var files = Files.newDirectoryStream(from, FileClass::isConfiguration)) {
       for (var file : files) {
         var copy = to.resolve(from.relativize(file));
         if (Files.isSymbolicLink(file)) {

@@ -1,6 +1,5 @@
 package dev.matriarch.postgres.data;
 
-import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.OwnedFile;
@@ -8,26 +7,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 
 /**
  * The configuration files and certificates in the leader's data directory. A clone would get them.
  * A backup has old ones, which no replay updates, and which may admit clients that are now denied.
  */
 public final class LeaderFiles {
-  /** Files of the top directory that describe the data or the running server. */
-  private static final Pattern OF_DATA =
-      Pattern.compile(
-          "PG_VERSION|(backup_label|tablespace_map|postmaster\\.|current_logfiles|pgsql_tmp).*"
-              + "|backup[._]manifest|promote|.*\\.(signal|tmp)|matriarch\\.(generation|incarnation)");
-
-  private static final Pattern DATA_DIRECTORY = Pattern.compile("base|global|pg_.*|lost\\+found");
-
   /** For other files of the top directory, such as lists that {@code pg_hba.conf} includes. */
   private static final long OTHER_BYTES_MAX = 256 << 10;
 
@@ -48,13 +37,13 @@ public final class LeaderFiles {
       if (path.isAbsolute() || path.normalize().startsWith("..")) {
         return false;
       }
-      if (isDirectory) {
-        return path.getNameCount() < DEPTH_MAX
-            && !(isTop && DATA_DIRECTORY.matcher(name).matches());
+      if (isTop && !FileClass.of(name, isDirectory).followsLeader()) {
+        return false;
       }
       // Other files in subdirectories may be logs, or data that an extension keeps by the WAL.
-      return OwnFiles.isConfiguration(path)
-          || (isTop && bytes <= OTHER_BYTES_MAX && !OF_DATA.matcher(name).matches());
+      return isDirectory
+          ? path.getNameCount() < DEPTH_MAX
+          : FileClass.isConfiguration(path) || (isTop && bytes <= OTHER_BYTES_MAX);
     }
   }
 
@@ -123,10 +112,7 @@ public final class LeaderFiles {
     if (Files.notExists(directory)) {
       var parent = DurableFiles.parentOf(directory);
       create(parent);
-      Files.createDirectory(
-          directory, PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(parent)));
-      FileOwner.like(parent).own(directory);
-      DurableFiles.syncDirectory(parent);
+      DirectoryMover.create(directory, parent);
     }
   }
 }

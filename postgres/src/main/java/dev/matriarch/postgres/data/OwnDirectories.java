@@ -28,12 +28,10 @@ public record OwnDirectories(Path dataDir, Path controlDir) {
         return;
       }
       var text = new StringBuilder();
-      if (Files.isDirectory(DurableFiles.parentOf(dataDir))) {
-        for (var directory : new MoveAside(dataDir).earlier()) {
-          var suffix = suffixOf(directory);
-          if (suffix.endsWith("." + REPLACED)) {
-            text.append(suffix).append('\n');
-          }
+      for (var directory : new MoveAside(dataDir).earlier()) {
+        var suffix = suffixOf(directory);
+        if (suffix.endsWith("." + REPLACED)) {
+          text.append(suffix).append('\n');
         }
       }
       DurableFiles.replace(file(), text.toString());

@@ -6,13 +6,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,50 +25,10 @@ import org.slf4j.LoggerFactory;
 public record OwnFiles(Path dataDir) {
   private static final Logger LOG = LoggerFactory.getLogger(OwnFiles.class);
 
-  /** These describe the data or the running server. */
-  private static final Pattern DATA_FILE =
-      Pattern.compile(
-          "PG_VERSION|(backup_label|tablespace_map)(\\.old)?|backup[._]manifest|current_logfiles"
-              + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|pgsql_tmp.*"
-              + "|matriarch\\.(generation|incarnation|promoted|recovered)");
-
-  /** Any other directory may have an extension's data, which must be rewound with the rest. */
-  private static final Pattern SETTINGS =
-      Pattern.compile(".*(conf(ig)?(\\.d)?|certs?|certificates|keys|ssl|tls|pki|scripts)");
-
-  private static final Pattern CONFIGURATION =
-      Pattern.compile(".*\\.(conf|crt|cer|key|pem|crl|r\\d+|keytab)(\\.backup)?");
-
-  private static final Pattern LOGS = Pattern.compile("(pg_)?logs?|.*\\.(log|csv)");
-
   /** A link may lead to a large tree, or form a cycle. */
   private static final int COPIES_MAX = 1000;
 
   private static final long COPY_BYTES_MAX = 256 << 10;
-
-  /** Whether a file has the name of settings, access rules, a certificate or a key. */
-  static boolean isConfiguration(Path file) {
-    return CONFIGURATION.matcher(name(file)).matches();
-  }
-
-  /** For an entry of the top directory. */
-  boolean isOwn(Path entry) {
-    var name = name(entry);
-    // The link pg_wal leads nowhere while its volume is missing.
-    return (Files.isDirectory(entry) || name.equals(WalLocation.LINK))
-        ? SETTINGS.matcher(name).matches() || LOGS.matcher(name).matches()
-        : !DATA_FILE.matcher(name).matches();
-  }
-
-  /** Whether a rewind leaves this entry of the top directory alone. */
-  boolean keeps(Path entry) {
-    try {
-      var parent = DurableFiles.parentOf(aside());
-      return isOwn(entry) && Files.isWritable(parent) && device(entry).equals(device(parent));
-    } catch (IOException _) {
-      return false;
-    }
-  }
 
   /**
    * Makes the plain, writable copies that {@link #setAside} leaves in place of the files. pg_rewind
@@ -81,28 +39,30 @@ public record OwnFiles(Path dataDir) {
     var aside = aside();
     if (!DurableFiles.isEmptyOrAbsent(aside)) {
       var now = LocalDateTime.now(ZoneId.systemDefault());
-      var older = Files.move(aside, Path.of(aside + MoveAside.suffix("old", now)));
+      var older = MoveAside.beside(aside, MoveAside.suffix("old", now));
+      DirectoryMover.rename(aside, older);
       LOG.warn("keeping the files that an earlier rewind has left in {}", older);
     }
     remove(copies());
-    var queue = new ArrayDeque<>(list(dataDir).stream().filter(this::keeps).toList());
+    var layout = DataLayout.of(dataDir);
+    var queue = new ArrayDeque<>(LayoutRules.keptInRewind(layout));
     if (!queue.isEmpty()) {
       restrict(Files.createDirectories(aside), true);
     }
     restrict(Files.createDirectory(copies()), true);
     for (var n = 0; n < COPIES_MAX && !queue.isEmpty(); n++) {
       var path = queue.remove();
-      var copy = copies().resolve(dataDir.relativize(path));
+      var copy = copies().resolve(layout.data().path().relativize(path));
       if (!Files.isReadable(path)) {
         continue;
       }
       if (Files.isDirectory(path)) {
         restrict(Files.createDirectory(copy), true);
         list(path).stream()
-            .filter(it -> !LOGS.matcher(name(path)).matches() && !LOGS.matcher(name(it)).matches())
+            .filter(it -> !FileClass.isLog(path) && !FileClass.isLog(it))
             .forEach(queue::add);
       } else if (Files.isRegularFile(path)
-          && (isConfiguration(path) || Files.size(path) <= COPY_BYTES_MAX)) {
+          && (FileClass.isConfiguration(path) || Files.size(path) <= COPY_BYTES_MAX)) {
         restrict(Files.copy(path, copy), Files.isExecutable(path));
       }
     }
@@ -111,15 +71,20 @@ public record OwnFiles(Path dataDir) {
   /** The rebuild marker must be set from before this call until after {@link #putBack}. */
   void setAside() throws IOException {
     var aside = aside();
-    var entries = list(dataDir).stream().filter(this::isOwn).toList();
-    var staying = entries.stream().filter(it -> !keeps(it)).toList();
+    var layout = DataLayout.of(dataDir);
+    var kept = LayoutRules.keptInRewind(layout);
+    var staying =
+        layout.entries().stream()
+            .filter(it -> it.type().survivesRewind() && !kept.contains(it.path()))
+            .map(DataLayout.Entry::path)
+            .toList();
     if (!staying.isEmpty()) {
       LOG.warn(
           "pg_rewind may replace or delete {}, which cannot be renamed into {}", staying, aside);
     }
-    if (staying.size() < entries.size()) {
+    if (!kept.isEmpty()) {
       DurableFiles.syncDirectory(DurableFiles.parentOf(aside));
-      entries.stream().filter(it -> !staying.contains(it)).forEach(it -> replaceByCopy(it, aside));
+      kept.forEach(it -> replaceByCopy(it, aside));
       DurableFiles.syncDirectory(aside);
       DurableFiles.syncDirectory(dataDir);
     }
@@ -136,10 +101,10 @@ public record OwnFiles(Path dataDir) {
 
   private void replaceByCopy(Path entry, Path aside) {
     try {
-      rename(entry, aside);
+      DirectoryMover.moveInto(aside, entry);
       var copy = copies().resolve(name(entry));
       if (Files.exists(copy)) {
-        rename(copy, dataDir);
+        DirectoryMover.moveInto(dataDir, copy);
       }
     } catch (IOException e) {
       // A bind mount has the same device number.
@@ -153,7 +118,7 @@ public record OwnFiles(Path dataDir) {
     if (Files.exists(aside)) {
       for (var entry : list(aside)) {
         remove(dataDir.resolve(name(entry)));
-        rename(entry, dataDir);
+        DirectoryMover.moveInto(dataDir, entry);
       }
       DurableFiles.syncDirectory(dataDir);
       DurableFiles.delete(aside);
@@ -171,7 +136,7 @@ public record OwnFiles(Path dataDir) {
       for (var old : replaced.isPresent() ? list(replaced.get()) : List.<Path>of()) {
         var link = dataDir.resolve(name(old));
         if (Files.isSymbolicLink(old)
-            && isOwn(old)
+            && FileClass.of(old).survivesRewind()
             && Files.notExists(link, LinkOption.NOFOLLOW_LINKS)) {
           Files.createSymbolicLink(link, Files.readSymbolicLink(old));
         }
@@ -196,19 +161,11 @@ public record OwnFiles(Path dataDir) {
     Files.setOwner(path, Files.getOwner(dataDir));
   }
 
-  private static void rename(Path entry, Path directory) throws IOException {
-    Files.move(entry, directory.resolve(name(entry)), StandardCopyOption.ATOMIC_MOVE);
-  }
-
   private static void remove(Path path) throws IOException {
     if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
       DurableFiles.deleteContent(path);
     }
     Files.deleteIfExists(path);
-  }
-
-  private static Object device(Path path) throws IOException {
-    return Files.getAttribute(path, "unix:dev", LinkOption.NOFOLLOW_LINKS);
   }
 
   private static List<Path> list(Path directory) throws IOException {

@@ -30,8 +30,8 @@ public record ReplicaDirectories(Path dataDir, SortedMap<String, Path> links) {
   /** Those that the member uses. */
   public static ReplicaDirectories existing(Path dataDir) throws IOException {
     var links = new TreeMap<String, Path>();
-    for (var link : MoveAside.linksIn(dataDir).keySet()) {
-      links.put(String.valueOf(link.getFileName()), Files.readSymbolicLink(link));
+    for (var linked : LinkedDirectory.of(dataDir)) {
+      links.put(linked.name(), Files.readSymbolicLink(linked.link()));
     }
     WalLocation.of(dataDir).ifPresent(it -> links.putIfAbsent(WAL, it));
     return new ReplicaDirectories(dataDir, links);

@@ -41,13 +41,13 @@ public record UnfinishedCopy(Path dataDir, Path agentDir, RebuildMark mark) {
   }
 
   private void unlinkOutside(FillPeriod period) throws IOException {
-    for (var link : MoveAside.linksIn(dataDir.toRealPath()).entrySet()) {
-      if (!period.covers(link.getValue())) {
+    for (var link : LinkedDirectory.of(dataDir)) {
+      if (!period.covers(link.target())) {
         LOG.warn(
             "{} has files that the unfinished copy in {} may not have written; leaving them alone",
-            link.getValue(),
+            link.target(),
             dataDir);
-        DurableFiles.delete(link.getKey());
+        DurableFiles.delete(link.link());
       }
     }
   }

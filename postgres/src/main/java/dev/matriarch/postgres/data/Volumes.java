@@ -34,13 +34,14 @@ public record Volumes(Path dataDir, Path controlDir) {
 
   /** Call it while PostgreSQL is running. A volume that has gone meanwhile is not forgotten. */
   public void record() throws IOException {
-    if (obstacleToStart().isPresent()) {
+    var links = LinkedDirectory.all(dataDir);
+    if (obstacleToStart(links).isPresent()) {
       return;
     }
     var own = mountPointOf(controlDir);
     for (var kind : Kind.values()) {
       var volumes = new LinkedHashMap<Path, Path>();
-      for (var directory : directories(kind)) {
+      for (var directory : directories(kind, links)) {
         volumes.put(directory, mountPointOf(directory));
       }
       volumes.values().removeIf(own::equals);
@@ -60,13 +61,19 @@ public record Volumes(Path dataDir, Path controlDir) {
    * run in a bare mount point, and lose what it has confirmed when the volume returns.
    */
   public Optional<String> obstacleToStart() throws IOException {
-    var wal = directories(Kind.WAL);
-    var tablespaces = directories(Kind.TABLESPACE);
-    return BrokenLink.in(dataDir).stream()
-        .findFirst()
-        .map(BrokenLink::describe)
-        .or(() -> unmounted(Kind.WAL, wal::contains))
-        .or(() -> unmounted(Kind.TABLESPACE, tablespaces::contains));
+    return obstacleToStart(LinkedDirectory.all(dataDir));
+  }
+
+  private Optional<String> obstacleToStart(List<LinkedDirectory> links) throws IOException {
+    for (var link : links) {
+      if (link.isBroken()) {
+        return Optional.of(
+            "the %s %s is missing. Mount its volume."
+                .formatted(link.isWal() ? "WAL directory" : "tablespace in", link.target()));
+      }
+    }
+    return unmounted(Kind.WAL, directories(Kind.WAL, links)::contains)
+        .or(() -> unmounted(Kind.TABLESPACE, directories(Kind.TABLESPACE, links)::contains));
   }
 
   /**
@@ -96,16 +103,13 @@ public record Volumes(Path dataDir, Path controlDir) {
     }
   }
 
-  private List<Path> directories(Kind kind) throws IOException {
-    return switch (kind) {
-      case DATA -> List.of(dataDir);
-      case WAL -> WalLocation.of(dataDir).stream().toList();
-      case TABLESPACE ->
-          MoveAside.linksIn(dataDir.toRealPath()).entrySet().stream()
-              .filter(it -> !it.getKey().endsWith(WalLocation.LINK))
-              .map(Map.Entry::getValue)
-              .toList();
-    };
+  private List<Path> directories(Kind kind, List<LinkedDirectory> links) {
+    return kind == Kind.DATA
+        ? List.of(dataDir)
+        : links.stream()
+            .filter(it -> it.isOutside() && it.isWal() == (kind == Kind.WAL))
+            .map(LinkedDirectory::target)
+            .toList();
   }
 
   private Map<Path, Path> recorded(Kind kind) throws IOException {
@@ -125,13 +129,7 @@ public record Volumes(Path dataDir, Path controlDir) {
     return Files.exists(volume) && mountPointOf(volume).equals(volume.toRealPath());
   }
 
-  /** By the device, because systemd's sandbox adds bind mounts that are no volumes. */
   private static Path mountPointOf(Path directory) throws IOException {
-    var real = directory.toRealPath();
-    var parent = real.getParent();
-    return parent != null
-            && Files.getAttribute(parent, "unix:dev").equals(Files.getAttribute(real, "unix:dev"))
-        ? mountPointOf(parent)
-        : real;
+    return Mounts.volumeOf(directory.toRealPath());
   }
 }

@@ -24,12 +24,9 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
 
   /** The directory that {@code pg_wal} links to, also if it is missing. */
   public static Optional<Path> of(Path dataDir) throws IOException {
-    if (!Files.isSymbolicLink(dataDir.resolve(LINK))) {
-      return Optional.empty();
-    }
-    var data = dataDir.toRealPath();
-    var target = real(data.resolve(Files.readSymbolicLink(data.resolve(LINK))));
-    return Optional.of(target).filter(it -> !it.startsWith(data));
+    return Optional.of(LinkedDirectory.at(dataDir, dataDir.resolve(LINK)))
+        .filter(it -> it.place() != LinkedDirectory.Place.INSIDE)
+        .map(LinkedDirectory::target);
   }
 
   /** Whether the data has its WAL in this directory. */
@@ -42,13 +39,12 @@ public record WalLocation(Path dataDir, Optional<Path> configured, Path controlD
     if (hasWal(dataDir)) {
       return of(dataDir);
     }
-    if (configured.isPresent() || Files.notExists(DurableFiles.parentOf(dataDir))) {
+    if (configured.isPresent()) {
       return configured;
     }
     for (var earlier : new MoveAside(dataDir).earlier().reversed()) {
       if (earlier.toString().endsWith("." + OwnDirectories.REPLACED) && hasWal(earlier)) {
-        return of(earlier)
-            .map(it -> Path.of(it.toString().replaceFirst(MoveAside.SUFFIX + "$", "")));
+        return of(earlier).map(it -> MoveAside.origin(it).orElse(it));
       }
     }
     return Optional.empty();

@@ -210,7 +210,7 @@ class BaseBackupTest {
           backupWith(to, Map.of("tablespace-mapping", mappings))
               .from(source, watch(from.endpoint())));
 
-      assertThat(MoveAside.linksIn(to.dataDir()).values())
+      assertThat(LinkedDirectory.of(to.dataDir()).stream().map(LinkedDirectory::target).toList())
           .containsOnly(to.home().resolve("one"), to.home().resolve("two"));
     }
   }

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
@@ -63,35 +62,18 @@ class DataDirectoryTest {
           ALL_LINKED,
           new TestLayout("lost tablespace", "data", Map.of(SPACE, TestLayout.LOST), List.of(), ""),
           new TestLayout("disk at pg_wal", "data", Map.of(), List.of("data/pg_wal"), ""),
-          new TestLayout("mounted data", "data", Map.of(SPACE, "a"), List.of("data"), "data"),
-          new TestLayout("mounted WAL", "data", Map.of(WAL, "wal"), List.of("wal"), "wal"));
-
-  /**
-   * Points at which kept data loses a link, or keeps one to the directories of the new data. A link
-   * is replaced in two steps, and the repair overlooks a missing target and a dangling data_dir.
-   */
-  private static final Map<String, List<Integer>> DEFECTS =
-      Map.ofEntries(
-          Map.entry("WAL disk, MOVE_ASIDE, a crash", List.of(14)),
-          Map.entry("WAL disk, CLONE, a crash", List.of(5)),
-          Map.entry("WAL disk, SWAP, a crash", List.of(14)),
-          Map.entry("WAL disk, SWAP_SHARING, a crash", List.of(14)),
-          Map.entry("WAL disk, MOVE_ASIDE, an error", List.of(14)),
-          Map.entry("tablespaces, MOVE_ASIDE, a crash", List.of(16, 18)),
-          Map.entry("tablespaces, CLONE, a crash", List.of(7, 9)),
-          Map.entry("tablespaces, SWAP, a crash", List.of(16, 18)),
-          Map.entry("tablespaces, MOVE_ASIDE, an error", List.of(16, 18)),
-          Map.entry("all linked, MOVE_ASIDE, a crash", List.of(15, 17, 19)),
-          Map.entry("all linked, CLONE, a crash", List.of(6, 8, 10)),
-          Map.entry("all linked, SWAP, a crash", List.of(15, 17, 19)),
-          Map.entry("all linked, SWAP_SHARING, a crash", List.of(13, 15)),
-          Map.entry("all linked, MOVE_ASIDE, an error", List.of(17, 19)),
-          Map.entry("lost tablespace, MOVE_ASIDE, a crash", List.of(10)),
-          Map.entry("lost tablespace, CLONE, a crash", List.of(1)),
-          Map.entry("lost tablespace, SWAP, a crash", List.of(10)),
-          Map.entry("lost tablespace, MOVE_ASIDE, an error", List.of(10)),
-          Map.entry("mounted data, MOVE_ASIDE, an error", List.of(13, 14)),
-          Map.entry("all linked, SWAP, 0.6.0", List.of(9)));
+          new TestLayout(
+              "mounted data", "data", Map.of(SPACE, "a"), List.of("data"), "is a mount point"),
+          new TestLayout(
+              "mounted WAL", "data", Map.of(WAL, "wal"), List.of("wal"), "is a mount point"),
+          new TestLayout(
+              "WAL in a tablespace",
+              "data",
+              Map.of(WAL, "a/wal", SPACE, "a"),
+              List.of(),
+              "contains"),
+          new TestLayout(
+              "data in a tablespace", "a/main", Map.of(SPACE, "a"), List.of(), "contains"));
 
   private enum Operation {
     MOVE_ASIDE,
@@ -135,23 +117,22 @@ class DataDirectoryTest {
               for (var mount : layout.mounts()) {
                 mounts.add(TestMount.at(root.resolve(mount), 1));
               }
-              var failures = new TreeMap<Integer, Throwable>();
-              var wasInterrupted = true;
-              for (var point = 0; wasInterrupted; point++) {
+              var point = 0;
+              for (var wasInterrupted = true; wasInterrupted; point++) {
                 var attempt = new Attempt(root, layout, operation, point);
                 var old = attempt.createFiles();
                 wasInterrupted = interruption.happens(attempt);
                 try {
                   attempt.repeatAndCheck(old);
                 } catch (AssertionError | IOException e) {
-                  failures.put(point, e);
+                  throw new AssertionError("%s at point %d: %s".formatted(name, point, e), e);
                 } finally {
                   attempt.deleteFiles();
                 }
               }
-              assertThat(failures.keySet())
-                  .as(failures.toString())
-                  .containsExactlyElementsOf(DEFECTS.getOrDefault(name, List.of()));
+              assertThat(point > 2 || !layout.refusal().isEmpty())
+                  .as("it has crash points")
+                  .isTrue();
             } finally {
               mounts.forEach(TestMount::close);
               TestPlace.delete(root);
@@ -249,7 +230,9 @@ class DataDirectoryTest {
     }
 
     private boolean isRefused() {
-      return !layout.refusal().isEmpty();
+      // A shared tablespace is not renamed, so it may contain anything.
+      return !layout.refusal().isEmpty()
+          && !(operation == Operation.SWAP_SHARING && layout.refusal().equals("contains"));
     }
 
     private void checkOwnFiles() {

@@ -56,18 +56,6 @@ class DirectorySwapTest {
   }
 
   @Test
-  void aLinkedDataDirectoryStaysALink() throws IOException {
-    var real = Files.move(data, Files.createDirectory(folder.resolve("disk")).resolve("main"));
-    Files.createSymbolicLink(data, real);
-    directory("disk/new", 17);
-
-    swap("new").run();
-
-    assertThat(data).isSymbolicLink();
-    assertThat(real.resolve("PG_VERSION")).hasContent("17");
-  }
-
-  @Test
   void theWalAndTablespacesOfDataThatWasMovedAsideGetTheirPathsBack() throws IOException {
     link(data, "pg_wal", "wal", "old");
     link(data, "pg_tblspc/1", "space", "PG_15_1");

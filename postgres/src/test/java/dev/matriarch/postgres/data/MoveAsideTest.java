@@ -47,7 +47,7 @@ class MoveAsideTest {
   }
 
   @Test
-  void anInterruptedMoveIsCompletedByLinkingTheDataToItsWal() throws IOException {
+  void aMoveThatAnEarlierReleaseLeftWithoutANoteIsCompleted() throws IOException {
     var place = Files.move(data, root.resolve("data" + SUFFIX));
     Files.move(wal, root.resolve("wal" + SUFFIX));
     Files.createDirectory(wal);
@@ -56,21 +56,6 @@ class MoveAsideTest {
 
     assertThat(place.resolve("pg_wal/000000010000000000000001")).hasContent("log");
     assertThat(wal).isEmptyDirectory();
-  }
-
-  @Test
-  void aMoveThatEndedBeforeTheDataDirectoryIsUndone() throws IOException {
-    var space = linkTablespace();
-    var note = Files.createFile(data.resolve("matriarch.moving" + SUFFIX));
-    Files.move(wal, root.resolve("wal" + SUFFIX));
-    Files.createDirectory(wal);
-    Files.move(space, Path.of(space + SUFFIX));
-
-    new MoveAside(data).undoInterrupted();
-
-    assertThat(data.resolve("pg_wal/000000010000000000000001")).hasContent("log");
-    assertThat(data.resolve("pg_tblspc/1/PG_15_1")).exists();
-    assertThat(note).doesNotExist();
   }
 
   @Test
@@ -83,18 +68,6 @@ class MoveAsideTest {
     assertThat(space).doesNotExist();
   }
 
-  @Test
-  void keptDataDoesNotLinkToThePlaceOfAMissingTablespace() throws IOException {
-    var space = linkTablespace();
-    Files.move(space, root.resolve("lost"));
-
-    assertThat(new MoveAside(data).run("diverged", NOW)).isInstanceOf(Outcome.Done.class);
-
-    var place = root.resolve("data" + SUFFIX);
-    assertThat(Files.readSymbolicLink(place.resolve("pg_tblspc/1"))).isNotEqualTo(space);
-    assertThat(place).isDirectoryNotContaining("glob:**/matriarch.moving*");
-  }
-
   private Path linkTablespace() throws IOException {
     var space = root.resolve("disk/tablespace");
     Files.createDirectories(space.resolve("PG_15_1"));
@@ -103,15 +76,7 @@ class MoveAsideTest {
   }
 
   @Test
-  void aLinkToTheDataDirectoryRemainsAndPointsToAnEmptyDirectory() throws IOException {
-    var link = Files.createSymbolicLink(root.resolve("link"), data);
-    assertThat(new MoveAside(link).run("diverged", NOW)).isInstanceOf(Outcome.Done.class);
-    assertThat(link).isSymbolicLink().isEmptyDirectory();
-    assertThat(root.resolve("data" + SUFFIX).resolve("PG_VERSION")).hasContent("15");
-  }
-
-  @Test
-  void moveThatFailsHalfwayIsUndone() throws IOException {
+  void aNameThatIsTakenPreventsTheMove() throws IOException {
     Files.createDirectory(root.resolve("data" + SUFFIX));
     assertThat(new MoveAside(data).run("diverged", NOW))
         .isInstanceOfSatisfying(
@@ -135,6 +100,15 @@ class MoveAsideTest {
       assertThat(new MoveAside(node.dataDir()).run("diverged", NOW))
           .isInstanceOf(Outcome.Done.class);
     }
+  }
+
+  @Test
+  void aTablespaceWhoseParentIsNotWritableIsAnObstacle() throws IOException {
+    var space = linkTablespace();
+
+    assertThat(LayoutRules.obstaclesToMove(DataLayout.of(data))).isEmpty();
+    assertThat(LayoutRules.obstaclesToMove(DataLayout.of(data, it -> !it.endsWith("disk"))))
+        .satisfiesExactly(it -> assertThat(it).contains("cannot rename " + space));
   }
 
   @Test

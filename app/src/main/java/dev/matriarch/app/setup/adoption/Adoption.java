@@ -12,10 +12,10 @@ import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.file.FileFailure;
 import dev.matriarch.config.settings.Subnet;
 import dev.matriarch.postgres.conf.PoolerHba;
+import dev.matriarch.postgres.data.Mounts;
 import dev.matriarch.postgres.data.WalLocation;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.Strictness;
-import dev.matriarch.replacement.DataLayout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -76,7 +76,7 @@ final class Adoption implements DataOrigin {
     try {
       var linked = WalLocation.of(server.running().dataDir()).filter(HostPlan::postgresCanWriteTo);
       if (linked.isEmpty()
-          || (linked.get().getNameCount() > 1 && DataLayout.mountPoints(linked.get()).isEmpty())) {
+          || (linked.get().getNameCount() > 1 && Mounts.read().within(linked.get()).isEmpty())) {
         return linked;
       }
       notes.add(

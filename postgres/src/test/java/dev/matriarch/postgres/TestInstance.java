@@ -35,10 +35,6 @@ import java.util.TreeMap;
 public final class TestInstance implements TestServer, AutoCloseable {
   public static final PgBinaries BINARIES = TestPrograms.BINARIES;
 
-  /** The guardian of protocol version 1, which an upgraded agent may find running. */
-  public static final Path FIRST_GUARDIAN =
-      Path.of("../actors/src/test/resources/guardians/protocol-1").toAbsolutePath().normalize();
-
   public static final Path GUARDIAN =
       Path.of("../deploy/src/main/dist/libexec/guardian").toAbsolutePath().normalize();
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -50,13 +46,13 @@ public final class TestInstance implements TestServer, AutoCloseable {
   public final int port;
   private final SortedMap<String, String> parameters = new TreeMap<>();
 
-  private TestInstance(Path root, Path guardian) throws IOException {
+  private TestInstance(Path root) throws IOException {
     this.root = root;
     // PostgreSQL's user has to get through to its own directory.
     run(Optional.empty(), "chmod", "755", root.toString());
     dataDir = root.resolve("data");
     user = OsUser.of(dataDir);
-    home = new GuardianHome(guardian, root.resolve("control"), dataDir);
+    home = new GuardianHome(GUARDIAN, root.resolve("control"), dataDir);
     port = FreePorts.next();
     parameters.putAll(
         Map.of(
@@ -68,21 +64,12 @@ public final class TestInstance implements TestServer, AutoCloseable {
 
   /** A new cluster, configured as a primary, not started. */
   public static TestInstance create() throws IOException {
-    return create(GUARDIAN);
-  }
-
-  /** As {@link #create()}, with another guardian script. */
-  public static TestInstance create(Path guardian) throws IOException {
-    return create(TestPlace.directory("matriarch-postgres"), guardian);
+    return in(TestPlace.directory("matriarch-postgres"));
   }
 
   /** As {@link #create()}, with all its files in a directory that exists. */
   public static TestInstance in(Path root) throws IOException {
-    return create(root, GUARDIAN);
-  }
-
-  private static TestInstance create(Path root, Path guardian) throws IOException {
-    var instance = new TestInstance(root, guardian);
+    var instance = new TestInstance(root);
     run(
         Optional.empty(),
         "cp",

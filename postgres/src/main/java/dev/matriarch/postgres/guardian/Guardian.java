@@ -77,10 +77,7 @@ public final class Guardian implements AutoCloseable {
     record NotStarted(String reason) implements Start {}
   }
 
-  /** The first protocol version that supports the watchdog device. */
-  private static final int WITH_WATCHDOG = 2;
-
-  private record Processes(ProcessId guardian, ProcessId postmaster, int protocol) {}
+  private record Processes(ProcessId guardian, ProcessId postmaster) {}
 
   /**
    * The clock offset and the ends of the logs when a guardian is started or found. Earlier output
@@ -126,7 +123,6 @@ public final class Guardian implements AutoCloseable {
   private final ProcessId postmaster;
   private final CompletableFuture<ProcessId> postmasterExit;
   private final CompletableFuture<ProcessId> exit;
-  private final int protocol;
   private final Baseline baseline;
   private final int fd;
 
@@ -139,7 +135,6 @@ public final class Guardian implements AutoCloseable {
   private Guardian(Processes processes, Baseline baseline, int fd) {
     this.process = processes.guardian;
     this.postmaster = processes.postmaster;
-    this.protocol = processes.protocol;
     this.baseline = baseline;
     this.fd = fd;
     this.exit = ProcessExit.watch(processes.guardian);
@@ -237,8 +232,7 @@ public final class Guardian implements AutoCloseable {
    * Tells the guardian to keep the watchdog device open while it has a deadline.
    *
    * @param firesAfter the device's timeout, counted from the last keepalive
-   * @param later how long after the deadline the device may fire; keepalives stop in time for
-   *     that @see #knowsWatchdog
+   * @param later how long after the deadline the device may fire; keepalives stop in time for that
    */
   SendResult holdWatchdog(Path device, Duration firesAfter, Duration later) {
     return sendIfOpen(
@@ -249,11 +243,6 @@ public final class Guardian implements AutoCloseable {
   /** Tells the guardian to close the watchdog device. */
   SendResult releaseWatchdog() {
     return sendIfOpen("watchdog off");
-  }
-
-  /** Whether this guardian's version supports the watchdog device. */
-  boolean supportsWatchdog() {
-    return protocol >= WITH_WATCHDOG;
   }
 
   /** Whether the guardian has this file open now. */
@@ -442,8 +431,7 @@ public final class Guardian implements AutoCloseable {
       var processes =
           new Processes(
               new ProcessId(Integer.parseInt(words[0]), Long.parseLong(words[1])),
-              new ProcessId(Integer.parseInt(words[2]), Long.parseLong(words[3])),
-              words.length > 4 ? Integer.parseInt(words[4]) : 1);
+              new ProcessId(Integer.parseInt(words[2]), Long.parseLong(words[3])));
       return Optional.of(processes).filter(p -> p.guardian.alive());
     } catch (IOException | NumberFormatException | ArrayIndexOutOfBoundsException e) {
       return Optional.empty();

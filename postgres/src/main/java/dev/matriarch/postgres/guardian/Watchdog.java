@@ -146,13 +146,7 @@ public final class Watchdog {
 
   @GuardedBy("this")
   private State prepare(Terms terms) {
-    var problem =
-        problem(terms.ttl)
-            .or(() ->
-                Optional.of(
-                        "the guardian is from an earlier version (restart PostgreSQL to replace"
-                            + " it)")
-                    .filter(_ -> !terms.guardian.supportsWatchdog()));
+    var problem = problem(terms.ttl);
     if (problem.isPresent()) {
       return failed(terms, problem.get());
     }

@@ -71,16 +71,15 @@ class GuardianClockTest {
   @Test
   void aPrimaryEndsWithItsLeaseInAContainerThatIsYoungerThanItsHost() throws Exception {
     var end = TestInstance.in(LEASE);
-    var started = start(TestInstance.GUARDIAN, end);
+    var started = start(end);
 
     assertThat(TestInstance.endOf(started)).isBetween(end - 700, end);
   }
 
   /** A deadline in the host's uptime is hours ahead in the container's. */
   @Test
-  void anOlderGuardianWithAWrongDeadlineGetsTheRightOne() throws Exception {
-    var misled = start(TestInstance.FIRST_GUARDIAN, TestInstance.in(Duration.ofHours(1)));
-    misled.close();
+  void aGuardianThatIsFoundGetsItsDeadlineInTheContainersClock() throws Exception {
+    start(TestInstance.in(Duration.ofHours(1))).close();
 
     var found = container.inside(() -> Guardian.find(root.resolve("control")).orElseThrow());
     var end = TestInstance.in(Duration.ofSeconds(1));
@@ -91,7 +90,7 @@ class GuardianClockTest {
 
   @Test
   void aClockThatGoesBackEndsTheLease() throws Exception {
-    var started = start(TestInstance.GUARDIAN, TestInstance.in(Duration.ofHours(1)));
+    var started = start(TestInstance.in(Duration.ofHours(1)));
 
     container.show("0000005.00 0.00\n");
 
@@ -107,21 +106,21 @@ class GuardianClockTest {
 
     var reason =
         TestInstance.reasonOf(
-            container.inside(() -> launch(TestInstance.GUARDIAN, TestInstance.in(LEASE))));
+            container.inside(() -> launch( TestInstance.in(LEASE))));
 
     assertThat(reason)
         .contains("/proc/uptime, and it contains '100.0 0.0'", "restart the container");
   }
 
-  private Guardian start(Path program, long deadline) throws Exception {
-    return TestInstance.watching(container.inside(() -> launch(program, deadline)));
+  private Guardian start(long deadline) throws Exception {
+    return TestInstance.watching(container.inside(() -> launch(deadline)));
   }
 
   /** Starts a guardian with a sleeping process as its postmaster. */
-  private Guardian.Start launch(Path program, long deadline) throws IOException {
+  private Guardian.Start launch(long deadline) throws IOException {
     var home =
         new GuardianHome(
-            program, root.resolve("control"), Files.createDirectories(root.resolve("data")));
+            TestInstance.GUARDIAN, root.resolve("control"), Files.createDirectories(root.resolve("data")));
     return Guardian.start(
         new PostmasterLaunch(
             home, OsUser.of(root), List.of("sleep", "60"), Map.of(), Optional.of(deadline)));

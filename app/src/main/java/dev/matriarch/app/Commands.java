@@ -11,8 +11,9 @@ import dev.matriarch.app.cli.QueryCommand;
 import dev.matriarch.app.cli.RecoverMajorityCommand;
 import dev.matriarch.app.cli.ReinitCommand;
 import dev.matriarch.app.cli.ReloadCommand;
-import dev.matriarch.app.cli.RemoveCommand;
 import dev.matriarch.app.cli.RestartAgentCommand;
+import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.cli.RemoveClusterCommand;
 import dev.matriarch.app.cli.RestartCommand;
 import dev.matriarch.app.cli.SlotsCommand;
 import dev.matriarch.app.cli.TopologyCommand;
@@ -128,7 +129,6 @@ final class Commands {
 
   private static final List<Class<?>> UNLISTED =
       List.of(
-          RemoveCommand.class,
           ContainerConfigCommand.class,
           DemoScreenCommand.class,
           DemoCheckCommand.class);
@@ -139,10 +139,13 @@ final class Commands {
     return new Group(task, List.of(entries));
   }
 
-  static List<Class<?>> all() {
+  static List<Class<?>> all(Dialect dialect) {
     var all = new ArrayList<Class<?>>();
     GROUPS.forEach(group -> group.entries().forEach(it -> all.add(it.type())));
     all.addAll(UNLISTED);
+    if (dialect.isPatroni()) {
+      all.add(RemoveClusterCommand.class);
+    }
     return all;
   }
 

@@ -1,8 +1,6 @@
 package dev.matriarch.app;
 
 import dev.matriarch.app.cli.ListCommand;
-import dev.matriarch.app.cli.RemoveClusterCommand;
-import dev.matriarch.app.cli.RemoveCommand;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.Connection;
@@ -55,15 +53,12 @@ public final class Matriarch implements Callable<Integer> {
   }
 
   public static CommandLine commandLine(Dialect dialect) {
-    return commandLine(dialect, Commands.all());
+    return commandLine(dialect, Commands.all(dialect));
   }
 
   private static CommandLine commandLine(Dialect dialect, List<Class<?>> commands) {
     var line = new CommandLine(new Matriarch()).setCommandName(dialect.program());
-    for (var command : commands) {
-      var removesCluster = dialect.isPatroni() && command == RemoveCommand.class;
-      line.addSubcommand(removesCluster ? RemoveClusterCommand.class : command);
-    }
+    commands.forEach(line::addSubcommand);
     Optional.ofNullable(line.getSubcommands().get("member"))
         .ifPresent(it -> it.addSubcommand(ListCommand.class));
     HelpLayout.apply(line);
@@ -85,12 +80,12 @@ public final class Matriarch implements Callable<Integer> {
   }
 
   /** Building a command's parser takes reflection, so only those that are named are built. */
-  private static List<Class<?>> needed(List<String> words) {
-    var named =
-        Commands.all().stream()
+  private static List<Class<?>> needed(Dialect dialect, List<String> words) {
+    var all = Commands.all(dialect);
+    var named = all.stream()
             .filter(it -> words.contains(it.getAnnotation(Command.class).name()))
             .toList();
-    return named.isEmpty() || words.contains("help") ? Commands.all() : named;
+    return named.isEmpty() || words.contains("help") ? all : named;
   }
 
   private static void explain(Exception failure, PrintWriter err) {
@@ -104,6 +99,6 @@ public final class Matriarch implements Callable<Integer> {
 
   public static void main(String[] args) {
     var dialect = Dialect.named(System.getProperty("matriarch.program", ""));
-    System.exit(commandLine(dialect, needed(List.of(args))).execute(args));
+    System.exit(commandLine(dialect, needed(dialect, List.of(args))).execute(args));
   }
 }

@@ -158,16 +158,30 @@ class InitAdoptTest {
         .contains("- host all all %s/32 scram-sha-256".formatted(added));
     assertThat(first.operate("show-config")).isEqualTo(replaced);
 
-    // Like an interrupted "member remove", "remove" changes only the member list.
+    // Like an interrupted "member remove", POST /remove changes only the member list.
     var interrupted = cluster.node(2);
     interrupted.crash();
     cluster.awaitHealthy(List.of(first, lost));
     cluster.awaitQuorum(first, 1);
-    first.operate("remove", interrupted.name(), "--force");
+    revokeVote(interrupted);
     assertThat(first.operate("member", "remove", interrupted.name(), dir, "--force"))
         .contains("no longer a member", "Revoked the certificates of " + interrupted.name());
     assertThat(first.operate("show-config")).doesNotContain(interrupted.place().host() + "/32");
     assertThat(first.operate("member", "remove", "node4", dir, "--force")).doesNotContain("pg_hba");
+  }
+
+  /** The leader refuses until it misses the member's agent. */
+  private void revokeVote(JvmNode member) {
+    var password =
+        UncheckedFiles.read(first.file())
+            .replaceFirst("(?s).*username: admin\\s+password: '?(\\w+).*", "$1");
+    var post =
+        first.onHost(
+            List.of(
+                "curl", "-sf", "--noproxy", "*", "--user", "admin:" + password, "--json",
+                "{\"member\": \"%s\"}".formatted(member.name()),
+                "http://%s/remove".formatted(first.place().rest())));
+    cluster.await("the vote to be revoked", TestCluster.TIMEOUT, () -> post.run().status() == 0);
   }
 
   private void awaitAdoption() {

@@ -117,7 +117,7 @@ class MemberCommandsTest {
           () -> standby.rest().metric("matriarch_members_joined").orElse(0.0) >= 2);
 
       removed.stop(TIMEOUT);
-      leader.operate("remove", removed.name(), "--force");
+      leader.operate("member", "remove", removed.name(), "--force");
       leader.edit(entry, "");
       leader.operate("restart-agent", leader.name(), "--force");
 

@@ -55,7 +55,7 @@ class CommandHelpTest {
   }
 
   @Test
-  void unlistedSpellingsKeepWorking() {
-    assertThat(Invoked.run("remove", "--help").out()).contains("Revoke a member's vote");
+  void removeWithoutMemberIsNoCommand() {
+    assertThat(Invoked.run("remove", "db1").err()).contains("Did you mean 'member remove'?");
   }
 }

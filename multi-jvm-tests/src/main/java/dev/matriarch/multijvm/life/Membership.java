@@ -43,7 +43,7 @@ record Membership(Life life) {
     life.inspection().awaitWhole();
 
     life.hosts().stopAgent(node);
-    life.matriarch("remove " + node);
+    life.matriarch("member remove " + node);
     life.hosts().powerOff(node);
     life.cluster().removeLastHost();
     others.forEach(it -> it.edit(entry, ""));

@@ -24,7 +24,6 @@ check_package() {
   expect 'nothing was started' not on node1 pgrep -x java
   expect 'the units are valid' on node1 systemd-analyze verify /usr/lib/systemd/system/matriarch{,@}.service
   expect "SELinux would not confine the units' programs" units_start_unconfined_programs
-  expect 'their paths of 0.4.0 still work' on node1 test -x /usr/lib/matriarch/libexec/after-agent -a -x /usr/lib/matriarch/libexec/address-keeper
   expect 'the manual page can be read' grep -q switchover <(on node1 man matriarch)
   expect 'the completion can be loaded' on node1 bash -c '. /usr/share/bash-completion/completions/matriarch && complete -p matriarch'
   expect 'systemctl start fails without a configuration file' not on node1 systemctl start matriarch

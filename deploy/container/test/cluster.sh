@@ -164,7 +164,7 @@ change_members() {
   await_cluster
   expect "the new files belong to the project's owner" prints '' find . ! -uid 1000 ! -name rows.sql
   expect 'HAProxy uses the new member' uses_pgbouncer_of pg4
-  expect 'HAProxy still follows changing addresses' grep '^resolvers' haproxy.cfg
+  expect 'HAProxy still follows changing addresses' grep '^resolvers' client/haproxy.cfg
   step 'replacing pg4'
   in_project 2
   await_cluster

@@ -22,10 +22,7 @@ install_tree() {
   sed -i 's|/opt/matriarch/bin|/usr/bin|' "$doc/examples/backup.cron"
   cp "$home"/{conf/matriarch.yml,haproxy/haproxy.cfg,monitoring/alerts.yml,monitoring/grafana.json} "$doc/examples"
   # Under SELinux, a unit's program in /usr/lib would stay in systemd's confined domain.
-  for program in address-keeper after-agent; do
-    mv "$home/libexec/$program" "$tree/usr/libexec/matriarch"
-    ln -s "../../../libexec/matriarch/$program" "$home/libexec"
-  done
+  mv "$home"/libexec/{address-keeper,after-agent} "$tree/usr/libexec/matriarch"
   for unit in "$home"/systemd/*; do
     sed -e '/^# systemctl link/d' -e 's|/opt/matriarch/bin|/usr/bin|; s|/opt/matriarch/libexec|/usr/libexec/matriarch|; s|^Documentation=.*|Documentation=man:matriarch(1)|' \
       "$unit" >"$tree/usr/lib/systemd/system/${unit##*/}"

@@ -53,12 +53,8 @@ public final class Members extends AbstractBehavior<Members.Command> {
   /** The messages of this actor. */
   public sealed interface Command {}
 
-  /**
-   * Another member's status.
-   *
-   * @param announcement empty from an older agent
-   */
-  public record Told(MemberStatus status, Optional<AddressBook.Announcement> announcement)
+  /** Another member's status. */
+  public record Told(MemberStatus status, AddressBook.Announcement announcement)
       implements Command, WireMessage {}
 
   /** This member's status. */
@@ -250,7 +246,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
     ownStatus.ifPresent(status -> {
       sent = ownStatus;
       put(status);
-      peers.tellAll(new Told(status, Optional.of(book.announcement())));
+      peers.tellAll(new Told(status, book.announcement()));
     });
   }
 

@@ -99,7 +99,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   public record ForwardedSchedule(long id, NodeId from, SwitchoverSchedule request)
       implements Command, WireMessage {}
 
-  /** A call from the leader during a major upgrade. Older agents do not answer it. */
+  /** A call from the leader during a major upgrade. */
   public record ForwardedUpgrade(long id, NodeId from, PeerCall call)
       implements Command, WireMessage {}
 

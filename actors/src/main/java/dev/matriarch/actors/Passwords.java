@@ -202,7 +202,7 @@ public final class Passwords {
       var silence =
           new OperatorAnswer(
               OperatorAnswer.Result.UNKNOWN,
-              "the leader %s did not respond. If it has an earlier version, upgrade it. Run the command again."
+              "the leader %s did not respond. Run the command again."
                   .formatted(leader.get()));
       var _ =
           requests

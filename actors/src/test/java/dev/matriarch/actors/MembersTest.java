@@ -169,7 +169,7 @@ class MembersTest {
     var current = Statuses.at(B, "0/2");
     members.tell(
         new Members.Told(
-            current, Optional.of(new AddressBook.Announcement(moved, list, Optional.empty()))));
+            current, new AddressBook.Announcement(moved, list, Optional.empty())));
     assertThat(watcher.receiveSeveralMessages(2).getLast().members()).containsEntry(B, current);
     members.tell(told(Statuses.at(B, "0/1")));
     publish("0/3");
@@ -184,9 +184,7 @@ class MembersTest {
   private static Members.Told told(MemberStatus status) {
     return new Members.Told(
         status,
-        Optional.of(
-            new AddressBook.Announcement(
-                address(status.node()), MemberList.NONE, Optional.empty())));
+        new AddressBook.Announcement(address(status.node()), MemberList.NONE, Optional.empty()));
   }
 
   private void publish(MemberStatus... statuses) {

@@ -10,7 +10,6 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.slot.ArchiveRetention;
 import dev.matriarch.protocol.status.failover.Failover;
 import dev.matriarch.protocol.status.failover.FailoverPhase;
 import java.io.IOException;
@@ -206,7 +205,7 @@ class SupervisorTest {
     var record = a.record(1, A, 1, Optional.of(identifier));
     kit.stop(a.supervisor);
     var noted = new MemberSlotsFile(hostA.postgres.resources().guardian().controlDir());
-    var members = new MemberSlotsFile.Reading.Noted(Set.of("b", "c", ArchiveRetention.SLOT));
+    var members = new MemberSlotsFile.Reading.Noted(Set.of("b", "c"));
     assertThat(noted.read()).isEqualTo(members);
     noted.note(Set.of("b", "c", "former"));
     for (var name : List.of("former", "backup")) {

@@ -126,7 +126,7 @@ class WireMessageTest {
   }
 
   @Test
-  void theLookupRolesRotationIsNotAmongTheAccountsThatOlderAgentsRead() throws IOException {
+  void theLookupRolesRotationHasAFieldOfItsOwn() throws IOException {
     var rotation = Rotation.after(Optional.empty(), 1, "old", "new");
     var rotations = new Rotations(Map.of(Account.REWIND, rotation, Account.PGBOUNCER, rotation));
     var receipt = new Receipt(rotations, Map.of(), Optional.empty(), Optional.empty());
@@ -207,9 +207,7 @@ class WireMessageTest {
     assertThat(((ObjectNode) tree.get("status")).remove("rebuilding")).isNotNull();
     assertThat(((ObjectNode) tree.get("status")).remove("scheduledRestart")).isNotNull();
     assertThat(((ObjectNode) tree.get("status")).remove("rehearsal")).isNotNull();
-    assertThat(((ObjectNode) tree).remove("announcement")).isNotNull();
     var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
-    assertThat(arrived.announcement()).isEmpty();
     assertThat(arrived.status().incarnation()).isEmpty();
     assertThat(arrived.status().ability()).isEmpty();
     assertThat(arrived.status().trouble()).isEmpty();
@@ -224,18 +222,7 @@ class WireMessageTest {
   }
 
   @Test
-  void aPgBouncerOfAnOlderAgentArrivesWithoutItsVersionAndClients() throws IOException {
-    var cbor = new CBORMapper();
-    var told = told(fullStatus());
-    var tree = cbor.readTree(bytes(told));
-    ((ObjectNode) tree.at("/status/poolers/0")).remove(List.of("program", "clients"));
-    var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
-    assertThat(arrived.status().poolers())
-        .contains(List.of(new PoolerReport(PoolerReport.State.OPEN, 1)));
-  }
-
-  @Test
-  void aLogicalSlotOfAnOlderAgentArrivesWithoutTwoPhaseAndUse() throws IOException {
+  void theSlotsOfTheLastReleaseArriveWithoutTheirUse() throws IOException {
     var cbor = new CBORMapper();
     var slots =
         new SlotReport(
@@ -243,11 +230,10 @@ class WireMessageTest {
     var told = told(new StatusBuilder(A).slots(Optional.of(slots)).build());
     assertThat(roundTrip(told)).isEqualTo(told);
     var tree = cbor.readTree(bytes(told));
-    ((ObjectNode) tree.at("/status/slots/slots/0/decoding")).remove("twoPhase");
     ((ObjectNode) tree.at("/status/slots")).remove("used");
     var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
     assertThat(arrived.status().slots().orElseThrow().slots())
-        .containsExactly(SlotScene.logical(9, 700, false, false, Optional.empty()));
+        .isEqualTo(slots.slots());
     assertThat(arrived.status().slots().orElseThrow().used()).isEmpty();
   }
 
@@ -259,7 +245,7 @@ class WireMessageTest {
             new TreeMap<>(Map.of(status.node(), address)),
             new TreeMap<>(Map.of(status.node(), List.of(new Endpoint("old", 7400)))));
     return new Members.Told(
-        status, Optional.of(new AddressBook.Announcement(address, list, Optional.of(list))));
+        status, new AddressBook.Announcement(address, list, Optional.of(list)));
   }
 
   @Test
@@ -665,18 +651,6 @@ class WireMessageTest {
                 new SettingsExchange.Inquiry(2, A),
                 new SettingsExchange.Reply(3, List.of("no"), Optional.of(profile))))
         .allSatisfy(it -> assertThat(roundTrip(it)).isEqualTo(it));
-  }
-
-  @Test
-  void theProfileOfAnOlderAgentArrivesWithoutMaps() throws IOException {
-    var profile =
-        new ServerProfile(Map.of(), Set.of(), List.of(), Set.of(), Map.of(), Optional.empty());
-    var sent = new SettingsExchange.Reply(3, List.of(), Optional.of(profile));
-    var cbor = new CBORMapper();
-    var tree = cbor.readTree(bytes(sent));
-    ((ObjectNode) tree.findParent("software")).remove("maps");
-
-    assertThat(arrived(sent, cbor.writeValueAsBytes(tree))).isEqualTo(sent);
   }
 
   @Test

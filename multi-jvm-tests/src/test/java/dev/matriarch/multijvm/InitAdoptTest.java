@@ -178,10 +178,10 @@ class InitAdoptTest {
     var post =
         first.onHost(
             List.of(
-                "curl", "-sf", "--noproxy", "*", "--user", "admin:" + password, "--json",
+                "curl", "-sw", " %{http_code}", "--noproxy", "*", "--user", "admin:" + password, "--json",
                 "{\"member\": \"%s\"}".formatted(member.name()),
                 "http://%s/remove".formatted(first.place().rest())));
-    cluster.await("the vote to be revoked", TestCluster.TIMEOUT, () -> post.run().status() == 0);
+    cluster.await("the vote to be revoked", TestCluster.TIMEOUT, () -> post.run().strip().endsWith(" 200"));
   }
 
   private void awaitAdoption() {

@@ -17,9 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * What a member reports about its data before an upgrade or a restore.
  *
  * @param hasChecksums empty if its control file cannot be read
- * @param site empty for an earlier agent
  */
-public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> site) {
+public record MemberFacts(Optional<Boolean> hasChecksums, CloneSite site) {
   public static final String OTHER_CHECKSUMS =
       "its data_checksums setting differs from the leader's.";
 
@@ -30,7 +29,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
         host.control() instanceof ControlData.Reading.Read(var control)
             ? Optional.of(control.dataChecksums())
             : Optional.<Boolean>empty();
-    return new MemberFacts(checksums, Optional.of(CloneSite.of(host.dataDir())));
+    return new MemberFacts(checksums, CloneSite.of(host.dataDir()));
   }
 
   public String json() throws IOException {

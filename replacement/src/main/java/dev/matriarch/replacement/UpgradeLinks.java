@@ -43,7 +43,7 @@ public record UpgradeLinks(
           if (HostClock.now().compareTo(deadline) > 0
               || cluster.view().statusIfReachable(member).isEmpty()) {
             throw new StepFailure(
-                "the agent does not respond. If it has an earlier version, upgrade it first.");
+                "the agent does not respond.");
           }
         }
       }

@@ -80,7 +80,7 @@ public final class AddressBook {
     return addresses;
   }
 
-  /** The address that each agent last sent with its status; an older agent sends none. */
+  /** The address that each agent last sent with its status. */
   public Map<NodeId, Endpoint> announced() {
     return Map.copyOf(announced);
   }
@@ -98,25 +98,19 @@ public final class AddressBook {
   }
 
   /** Takes what came with a status. Returns false if the sender is a removed or replaced host. */
-  public boolean accept(NodeId from, Optional<Announcement> announcement) {
-    announcement.ifPresent(theirs ->
-        update(it ->
-            it.withChosen(theirs.list())
-                .withUnconfirmed(theirs.unconfirmed())
-                .withHeard(from, theirs.address())));
-    var list = known.list();
-    var address = announcement.map(Announcement::address);
-    if (address.map(it -> list.hasRetired(from, it)).orElse(list.hasRemoved(from))) {
+  public boolean accept(NodeId from, Announcement theirs) {
+    update(it -> it.withChosen(theirs.list()).withUnconfirmed(theirs.unconfirmed()).withHeard(from, theirs.address()));
+    if (known.list().hasRetired(from, theirs.address())) {
       if (ignored.add(from)) {
         LOG.warn(
-            "ignoring the agent of {}{}: the member was removed, or has another address. Stop that"
+            "ignoring the agent of {} at {}: the member was removed, or has another address. Stop that"
                 + " agent, or admit it with `matriarch member add` or `set-address`.",
             from,
-            address.map(it -> " at " + it).orElse(""));
+            theirs.address());
       }
       return false;
     }
-    address.ifPresentOrElse(it -> announced.put(from, it), () -> announced.remove(from));
+    announced.put(from, theirs.address());
     return true;
   }
 

@@ -57,16 +57,11 @@ public record LocalPasswords(
     } catch (IOException e) {
       obstacle = Optional.of("could not store the passwords: %s.".formatted(e));
     }
-    var logins = logins();
     if (!planned.contains(Account.PGBOUNCER)) {
-      logins.remove(Account.PGBOUNCER); // the sender may be too old to know it
-      return new Receipt(store.get(), logins, obstacle, Optional.empty());
+      return new Receipt(store.get(), logins(), obstacle, Optional.empty());
     }
     return new Receipt(
-        store.get(),
-        logins,
-        obstacle,
-        poolers().map(LookupSwitch::new).flatMap(it -> it.obstacle().or(it::await)));
+        store.get(), logins(), obstacle, poolers().map(LookupSwitch::new).flatMap(it -> it.obstacle().or(it::await)));
   }
 
   /** A fingerprint of each name and password in effect. */

@@ -14,12 +14,10 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** What an operator should know of the source before a cluster is demoted or promoted. Blocks. */
 public record SourceChecks(PostgresHost host, NodeView view) {
-  private static final Pattern IGNORES_THE_SECTION = Pattern.compile("0\\.[12]\\..*");
   private static final String STILL_WRITES =
       "The source at %s still accepts writes: a promotion makes a second primary. Demote or stop"
           + " the source first.";
@@ -30,11 +28,6 @@ public record SourceChecks(PostgresHost host, NodeView view) {
       return Optional.empty();
     }
     for (var member : view.members().values()) {
-      if (IGNORES_THE_SECTION.matcher(member.version()).matches()) {
-        return Optional.of(
-            "standby_cluster: %s runs version %s, which does not support it. Upgrade its agent first."
-                .formatted(member.node(), member.version()));
-      }
       if (member.postgres().filter(source.hosts()::contains).isPresent()) {
         return Optional.of(
             "standby_cluster: %s is %s, a member of this cluster. Name the servers of the other cluster."

@@ -55,6 +55,7 @@ final class SlotNotes {
         };
   }
 
+  /** An agent of 0.6.0 has also listed the slot for unarchived WAL, which is no member's. */
   Set<String> names() {
     var names = new TreeSet<>(noted.orElse(Set.of()));
     names.remove(ArchiveRetention.SLOT);
@@ -64,9 +65,6 @@ final class SlotNotes {
   /** Saves the names in the background, if they have changed. */
   void look(Set<String> slots, Duration now) {
     var names = new TreeSet<>(slots);
-    // An agent up to 0.5.0 would not advance this slot. It drops listed slots that it does not
-    // need.
-    names.add(ArchiveRetention.SLOT);
     if (writing || noted.equals(Optional.of(names)) || now.minus(begunAt).compareTo(EVERY) < 0) {
       return;
     }

@@ -175,8 +175,7 @@ public final class AgentClient implements AutoCloseable {
   }
 
   /**
-   * The cluster's replication slots. Skips older agents, which respond to this path with their
-   * status.
+   * The cluster's replication slots. Skips Patroni, which responds to this path with its status.
    */
   public List<SlotRow> slots() {
     members();
@@ -184,7 +183,7 @@ public final class AgentClient implements AutoCloseable {
         .flatMap(agent -> slots(agent).stream())
         .findFirst()
         .orElseThrow(
-            () -> new CliFailure("no agent reports replication slots. Upgrade the agents."));
+            () -> new CliFailure("no member reports replication slots. Patroni does not report them."));
   }
 
   /** As this member sees them; none if it does not report them. */
@@ -200,7 +199,7 @@ public final class AgentClient implements AutoCloseable {
 
   /**
    * The {@code /failovers} response of every member, because an election's winner may know more
-   * than the others. Skips unreachable agents, and older ones, which respond with their status.
+   * than the others. Skips unreachable agents, and Patroni, which responds with its status.
    */
   public List<JsonNode> failovers() {
     members();

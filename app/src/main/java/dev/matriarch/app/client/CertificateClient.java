@@ -134,7 +134,7 @@ public record CertificateClient(AgentClient agents, PrintWriter out, PrintWriter
     var body = Map.of("action", "revoke", "operator", name, "certificates", encoded(issued));
     var cluster = agents.cluster(); // operators can revoke their own certificates
     var pending = new ArrayList<>(send(leader(), body).pending());
-    // With etcd, earlier agents do not pass it on, and the agent port may be closed.
+    // With etcd, the agent port may be closed.
     pending.removeIf(node ->
         cluster
             .member(node.value())

@@ -51,7 +51,7 @@ public record MemberEvents(
         case AgentClient.Answer.Failed failed when !failed.hasStatus(503) ->
             missing.put(name, failed.why());
         case AgentClient.Answer.Received _, AgentClient.Answer.Failed _ ->
-            missing.put(name, "its agent records none. Upgrade it.");
+            missing.put(name, "it runs Patroni, which records none.");
       }
     });
     if (logs.isEmpty()) {

@@ -148,7 +148,7 @@ public final class ClusterChecks {
             .map(ExplainReport.Member::candidate);
     if (verdict.isEmpty()) {
       return TAKEOVER.unknown(
-          "the queried agent does not report failover candidates", "Upgrade the agents.");
+          "the queried agent does not know this member", "Run `matriarch doctor` again.");
     }
     var because = verdict.get().because();
     if (verdict.get().holds()) {

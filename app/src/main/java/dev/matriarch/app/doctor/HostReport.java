@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  *
  * @param postgres the version of the installed PostgreSQL, {@code 17.2}
  * @param tls empty if the host or its configuration could not be read
- * @param settings see {@link SharedSettings}; empty from an older agent
+ * @param settings see {@link SharedSettings}
  */
 public record HostReport(
     List<Finding> findings,
@@ -79,8 +79,7 @@ public record HostReport(
                   + " permits. All members need the same restapi.authentication.");
       case 501 ->
           Check.AGENT.unknown(
-              "the host was not checked: its agent is too old, or is Patroni",
-              "Upgrade the agent.");
+              "the host was not checked: it runs Patroni", "Replace Patroni with the agent.");
       default -> Check.AGENT.error(text, "See the agent's log.");
     };
   }

@@ -41,7 +41,7 @@ public final class RestApiChecks {
               security,
               "the REST API shows the configuration without a login"
                   + (rest.tls().isEmpty() ? ", and accepts logins in clear text" : ""),
-              "Upgrade all agents, and give scripts that make changes or read /config https://,"
+              "Give scripts that make changes or read /config https://,"
                   + " ca.crt and a login. Then run `matriarch edit-config --force -s"
                   + " security.restapi_tls=true`."));
     } else {

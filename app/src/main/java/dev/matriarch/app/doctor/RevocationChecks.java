@@ -81,7 +81,7 @@ public record RevocationChecks(AgentSettings settings, AgentTls tls, NodeView vi
                 Check.SECURITY.difference(
                     security,
                     "%s has not saved all revocations".formatted(it),
-                    "Upgrade its agent, or see its log.")));
+                    "See its agent's log.")));
     return findings;
   }
 

@@ -28,7 +28,6 @@ public final class AgentTls implements SSLEngineProvider {
   private static final Logger LOG = LoggerFactory.getLogger(AgentTls.class);
   private static final Duration POLL_INTERVAL = Duration.ofMinutes(1);
 
-  /** The only protocol that older agents support. */
   private static final String[] PROTOCOLS = {"TLSv1.3"};
 
   private final Supplier<ClusterSettings.Tls> files;

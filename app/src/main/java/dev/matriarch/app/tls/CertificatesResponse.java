@@ -1,7 +1,5 @@
 package dev.matriarch.app.tls;
 
-import com.fasterxml.jackson.annotation.JsonSetter;
-import com.fasterxml.jackson.annotation.Nulls;
 import dev.matriarch.protocol.certificate.CertificateFacts;
 import dev.matriarch.protocol.certificate.CertificateLedger;
 import dev.matriarch.protocol.certificate.HeldCertificate;
@@ -18,7 +16,7 @@ import java.util.Set;
  * @param virtualIps those of the responding member
  * @param pending the members that have not confirmed the change
  * @param warnings what a revocation may have left valid
- * @param operators those who have logged in on the responding member; absent from older agents
+ * @param operators those who have logged in on the responding member
  */
 public record CertificatesResponse(
     List<HeldCertificate> current,
@@ -26,7 +24,7 @@ public record CertificatesResponse(
     List<String> virtualIps,
     List<NodeId> pending,
     List<String> warnings,
-    @JsonSetter(nulls = Nulls.AS_EMPTY) List<CertificateFacts> operators) {
+    List<CertificateFacts> operators) {
   public boolean revokes(X509Certificate certificate) {
     return revokes(Certificates.facts(certificate));
   }

@@ -71,11 +71,11 @@ class EventsTest {
   }
 
   @Test
-  void olderAgentsAloneAreAnErrorAndNotAnEmptyList() throws IOException {
-    try (var older = RecordedAgent.start(Map.of("/cluster", CLUSTER.formatted("", "")))) {
-      var shown = Invoked.run("events", "--url", older.url());
+  void patroniAloneIsAnErrorAndNotAnEmptyList() throws IOException {
+    try (var patroni = RecordedAgent.start(Map.of("/cluster", CLUSTER.formatted("", "")))) {
+      var shown = Invoked.run("events", "--url", patroni.url());
       assertThat(shown.status()).isEqualTo(1);
-      assertThat(shown.err()).contains("a: its agent records none");
+      assertThat(shown.err()).contains("a: it runs Patroni");
     }
   }
 }

@@ -61,7 +61,7 @@ class MaintenanceTest {
       textBlock =
           """
           "state": "not heard"                        | db2 is unreachable
-          "state": "streaming", "pgbouncer": ["open"] | the agent is too old
+          "state": "streaming", "pgbouncer": ["open"] | it does not answer
           """)
   void clientsThatCannotBeCountedFailOnlyADrain(String fields, String error) throws IOException {
     assertThat(run(fields, "on").status()).isZero();

@@ -98,17 +98,17 @@ final class OutputTest {
   }
 
   @Test
-  void slotsAreNotShownByAnAgentThatIsTooOld() throws IOException {
+  void slotsAreNotShownByPatroni() throws IOException {
     try (var older =
         RecordedAgent.start(
             Map.of(
                 "/cluster", Golden.read("cluster.json"), "/slots", Golden.read("patroni.json")))) {
-      assertThat(Invoked.run("slots", "--url", older.url()).err()).contains("Upgrade the agents");
+      assertThat(Invoked.run("slots", "--url", older.url()).err()).contains("Patroni does not");
     }
   }
 
   @Test
-  void phasesThatAnOlderAgentDoesNotReportStayEmpty() throws IOException {
+  void phasesThatPatroniDoesNotReportStayEmpty() throws IOException {
     try (var older =
         RecordedAgent.start(
             Map.of(

@@ -21,9 +21,9 @@ class RevokeOperatorTest {
       {"scope": "main", "members": [{"name": "a", "role": "leader", "api_url": "http://AGENT/patroni"},
        {"name": "b", "role": "replica", "api_url": "STANDBY/patroni"}, {"name": "c", "state": "not heard"}]}
       """;
-  private static final String OF_OLDER_AGENT =
+  private static final String WITHOUT_LOGINS =
       """
-      {"current": [], "revocations": [], "virtualIps": [], "pending": [], "warnings": []}
+      {"current": [], "revocations": [], "virtualIps": [], "pending": [], "warnings": [], "operators": []}
       """;
 
   private static Invoked certificate(String... words) throws IOException {
@@ -38,7 +38,7 @@ class RevokeOperatorTest {
             RecordedAgent.start(
                 Map.of(
                     "/certificates",
-                    OF_OLDER_AGENT,
+                    WITHOUT_LOGINS,
                     "/cluster",
                     CLUSTER.replace("STANDBY", b.url())))) {
       return Invoked.run(

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The limits of the agent port, on Pekko's real transport. The peer has none, as in 0.4.0. */
+/** The limits of the agent port, on Pekko's real transport. The peer has none. */
 @Tag("operations")
 final class AgentPortTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);

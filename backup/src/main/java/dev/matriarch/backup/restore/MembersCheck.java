@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 
 /** The check of all members just before a restore stops the primary. */
 record MembersCheck(PostgresHost host, UpgradeLinks links) {
@@ -25,9 +24,7 @@ record MembersCheck(PostgresHost host, UpgradeLinks links) {
     MemberFacts.ofOthers(links)
         .forEach((member, facts) ->
             facts
-                .site()
-                .map(it -> it.problems(sizes))
-                .orElse(List.of())
+                .site().problems(sizes)
                 .forEach(it -> problems.add(member + ": " + it)));
     if (!problems.isEmpty()) {
       problems.add("To continue without a member, stop its agent and use --ignore-unreachable.");

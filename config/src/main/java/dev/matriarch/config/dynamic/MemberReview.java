@@ -18,7 +18,7 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
         DynamicSettingsReader.read(after).settings());
   }
 
-  /** The keys that the change introduces, and that an older agent would ignore. */
+  /** The keys that the change introduces, and that Patroni or an agent of 0.6.0 would ignore. */
   public List<String> newKeys() {
     return unknownTo(0);
   }
@@ -31,15 +31,8 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
 
   private static List<String> keys(DynamicSettings settings, int newerThan) {
     var keys = new ArrayList<String>();
-    if (newerThan < 1) {
-      keys.addAll(keysOfVersion1(settings));
-    }
-    if (newerThan < 2) {
-      keys.addAll(settings.security().enabledKeys());
-      settings
-          .backup()
-          .filter(BackupSettings::isEncrypted)
-          .ifPresent(_ -> keys.add("backup.encrypt"));
+    if (newerThan == 0) {
+      keys.addAll(unknownToPatroni(settings));
     }
     if (newerThan < 6) {
       var routing = settings.routing();
@@ -56,7 +49,7 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
     return keys;
   }
 
-  private static List<String> keysOfVersion1(DynamicSettings settings) {
+  private static List<String> unknownToPatroni(DynamicSettings settings) {
     var keys = new ArrayList<String>();
     var routing = settings.routing();
     settings
@@ -69,13 +62,15 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
     if (!routing.virtualIps().isEmpty()) {
       keys.add("virtual_ip");
     }
+    keys.addAll(settings.security().enabledKeys());
+    settings.backup().filter(BackupSettings::isEncrypted).ifPresent(_ -> keys.add("backup.encrypt"));
     return keys;
   }
 
   /**
    * Why the change is refused because of this member.
    *
-   * @param version the {@link DynamicSettings#VERSION} that it reports, or zero
+   * @param version the {@link DynamicSettings#VERSION} that it reports; zero for Patroni, and if it is unreachable
    */
   public Optional<String> olderAgent(String member, boolean isReachable, int version) {
     var unknown = unknownTo(version);
@@ -89,8 +84,7 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
                 member,
                 isReachable
                     ? "runs Patroni or an older version of Matriarch. Upgrade all agents first."
-                    : "is unreachable, and may have an older version of Matriarch. Start or remove"
-                        + " it first."));
+                    : "is unreachable, and may not support that. Start or remove it first."));
   }
 
   /**

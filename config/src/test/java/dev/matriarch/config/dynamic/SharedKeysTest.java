@@ -123,15 +123,14 @@ class SharedKeysTest {
   }
 
   @Test
-  void eachSecurityKeyNeedsCurrentAgentsToBeTurnedOnButNotOff() {
+  void patroniPreventsTurningEachSecurityKeyOnButNotOff() {
     for (var key : List.of("restapi_tls", "verify_servers", "pgbouncer_hba")) {
       var on = yaml("{virtual_ip: 192.0.2.7, security: {%s: true}}".formatted(key));
       var adding = MemberReview.of(Map.of(), on);
 
-      assertThat(adding.olderAgent("b", true, 1).orElseThrow())
-          .startsWith("security." + key + " cannot");
-      assertThat(adding.olderAgent("b", true, DynamicSettings.VERSION)).isEmpty();
-      assertThat(MemberReview.of(on, Map.of()).olderAgent("b", false, 0)).isEmpty();
+      assertThat(adding.olderAgent("b", true, 0).orElseThrow()).contains("security." + key + " cannot");
+      assertThat(adding.olderAgent("b", true, 5)).isEmpty();
+ assertThat(MemberReview.of(on, Map.of()).olderAgent("b", false, 0)).isEmpty();
     }
   }
 

@@ -10,8 +10,8 @@ import dev.matriarch.protocol.status.text.RequestText;
 import java.util.LinkedHashMap;
 
 /**
- * The response to {@code GET /event-log}. Its status is never 503, by which clients recognize an
- * older agent.
+ * The response to {@code GET /event-log}. Its status is never 503, by which clients recognize
+ * Patroni.
  */
 public final class EventLogJson {
   public static final String PATH = "/event-log";

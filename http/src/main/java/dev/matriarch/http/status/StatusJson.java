@@ -92,10 +92,7 @@ final class StatusJson {
   private static void putEtcd(Map<String, Object> own, EtcdFacts facts) {
     own.put("could_lead", facts.couldLead());
     switch (facts.continuity()) {
-      case RECREATED -> {
-        own.put("caught_up", false);
-        own.remove("fenced"); // an older agent would count this position
-      }
+      case RECREATED -> own.put("caught_up", false);
       case CAUGHT_UP -> own.put("caught_up", true);
       case UNKNOWN -> {}
     }

@@ -29,7 +29,7 @@ async function read(name, base) {
       { credentials: 'include', signal: AbortSignal.timeout(REFRESH_MS) });
     const log = await response.json();
     if (!log.events) {
-      return `The agent of ${name} records no events. Upgrade it.`;
+      return `${name} runs Patroni, which records no events.`;
     }
     logs.set(log.member, log);
     return undefined;

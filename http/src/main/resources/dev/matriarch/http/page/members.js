@@ -11,12 +11,6 @@ function behind(lag) {
   return lag === 0 ? 'no lag' : `lag ${bytes(lag)}`;
 }
 
-/** An agent of an earlier version does not judge the members, so they get no color. */
-function health(member, picture) {
-  const state = member.state === 'not heard' ? 'unreachable' : member.state;
-  return picture.wellbeing.members?.[member.name] ?? { weight: 'unknown', state, link: 'none' };
-}
-
 function lag(member, link) {
   return member.progress ? undefined : { streaming: behind(member.receive_lag), indirect: behind(member.replay_lag) }[link];
 }
@@ -104,7 +98,7 @@ function card(member, picture) {
   const all = picture.cluster.members;
   const children = all.filter((it) => parent(it, all) === member);
   const leads = member.role.endsWith('leader');
-  const { weight, state, link } = health(member, picture);
+  const { weight, state, link } = picture.wellbeing.members[member.name];
   const waits = link === 'streaming' && ['sync_standby', 'quorum_standby'].includes(member.role);
   return el('article', {
     id: `member-${member.name}`,

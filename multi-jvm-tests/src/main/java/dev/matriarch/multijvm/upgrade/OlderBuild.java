@@ -23,11 +23,6 @@ record OlderBuild(Path root, Path kept, Consumer<String> say) {
   private static final Duration BUILD = Duration.ofMinutes(15);
   private static final Pattern RELEASE = Pattern.compile("last|\\d+\\.\\d+\\.\\d+");
 
-  /** Up to version 0.4.0, no option keeps the compiler from running Error Prone. */
-  private static final Pattern LINTERS =
-      Pattern.compile(
-          "(?s)<arg>-(Xplugin:|Werror).*?</arg>|<annotationProcessorPaths>.*?</annotationProcessorPaths>");
-
   /**
    * The launcher of a Git revision, or of a release in {@code deploy/releases.txt}: its version, or
    * {@code last}.
@@ -82,8 +77,6 @@ record OlderBuild(Path root, Path kept, Consumer<String> say) {
       var archive = sources.resolve("sources.tar").toString();
       git("archive", "--format=tar", "--output=" + archive, commit);
       OsProcess.require(List.of("tar", "-x", "-C", sources.toString(), "-f", archive));
-      var pom = sources.resolve("pom.xml");
-      Files.writeString(pom, LINTERS.matcher(Files.readString(pom)).replaceAll(""));
       maven(sources, log);
       // Copy and then rename, so that the cache never has a partial build.
       var copy = home.resolveSibling(home.getFileName() + ".new").toString();

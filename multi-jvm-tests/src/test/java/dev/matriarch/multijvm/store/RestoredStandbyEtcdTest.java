@@ -82,7 +82,7 @@ postgresql:
     var status = node.rest().self().orElseThrow();
     assertThat(status.path("role").asText()).isEqualTo("replica");
     assertThat(status.path("watchdog_failed").asBoolean()).as("ignored by Patroni").isTrue();
-    assertThat(status.path("matriarch").has("fenced")).as("counted by older agents").isFalse();
+    assertThat(status.at("/matriarch/caught_up").asText()).isEqualTo("false");
   }
 
   private static void awaitSynchronousStandby(TestCluster cluster, JvmNode leader) {

@@ -25,7 +25,7 @@ import java.util.Optional;
 public record LastSegment(PgConnection local, Path dataDir, OsUser user, Duration timeout) {
   /**
    * The member's problem after a failure. Do not reword it: {@code demote-cluster} looks for this
-   * text, because agents of 0.4.0 send no condition codes.
+   * text, because in the REST API its condition is like any other gap in the archive.
    */
   public static final String PROBLEM =
       "could not archive its last WAL segment as a primary, so a cluster that follows only the"

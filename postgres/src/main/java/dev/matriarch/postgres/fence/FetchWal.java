@@ -46,8 +46,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
    * Fetches the WAL. An interrupt ends the streaming, but not the fence that follows.
    *
    * @param source the other standby
-   * @param until the end of its WAL. An agent of version 0.4.0 may report one inside a record, so
-   *     the position after the fetch can be lower
+   * @param until the end of its WAL. If that is inside a record, the position after the fetch is lower
    * @param allowed polled continuously; false cancels the fetch
    * @param stallTimeout the fetch fails after this long without progress
    */

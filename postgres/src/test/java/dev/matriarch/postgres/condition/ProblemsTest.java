@@ -55,11 +55,11 @@ class ProblemsTest {
   @Test
   void problemsCanBeListedWhileAnotherThreadResolvesOne() {
     var problems = new Problems();
-    problems.report(ConditionCode.OTHER, "slots", Optional.of("lasting"));
+    problems.report(ConditionCode.SLOT_FAILING, "slots", Optional.of("lasting"));
     var changes =
         CompletableFuture.runAsync(() -> {
           for (var i = 0; i < 1_000_000; i++) {
-            problems.report(ConditionCode.OTHER, "archive", Optional.of("passing"));
+            problems.report(ConditionCode.ARCHIVE_FAILING, "archive", Optional.of("passing"));
             problems.report("archive", Optional.empty());
           }
         });

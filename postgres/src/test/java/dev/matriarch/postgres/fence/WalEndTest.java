@@ -110,7 +110,6 @@ class WalEndTest {
     var lastByte = crashInsideRecord();
     var end = a.fenced().position();
     assertThat(end).isLessThan(lastByte);
-    // As from a voter of version 0.4.0, which reports the last byte that it has received.
     assertThat(fetch(b, a, end).position()).isEqualTo(end);
     copySegment(a.node, b.node, end);
     assertThat(fetch(b, a, lastByte).position()).isEqualTo(end);

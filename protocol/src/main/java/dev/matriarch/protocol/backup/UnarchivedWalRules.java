@@ -64,7 +64,7 @@ public final class UnarchivedWalRules {
         var repair = member.archiveRepair().orElse(ArchiveRepair.NONE);
         gaps.addAll(repair.gaps());
         if (repair.gaps().isEmpty() && reportsGap(member)) {
-          gaps.add(SegmentRange.ALL); // an agent of 0.5.0
+          gaps.add(SegmentRange.ALL); // as after a demotion whose last segment was not archived
         }
         if (member.node().compareTo(self) < 0) {
           repair.pending().ifPresent(claimed::add);

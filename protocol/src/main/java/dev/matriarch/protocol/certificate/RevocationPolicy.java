@@ -43,7 +43,7 @@ public record RevocationPolicy(
     var inUse = Optional.ofNullable(running.get(member)).filter(_ -> members.contains(member));
     if (members.contains(member) && inUse.isEmpty()) {
       return busy(
-          "%s is a member, and has not reported its certificate. Start or upgrade its agent, or use `matriarch member remove` or `member replace`."
+          "%s is a member, and has not reported its certificate. Start its agent, or use `matriarch member remove` or `member replace`."
               .formatted(member));
     }
     return revokeExcept(member, inUse, inUse);
@@ -78,7 +78,7 @@ public record RevocationPolicy(
       if (needed.isEmpty()) {
         return new Refuse(
             OperatorAnswer.notPossible(
-                "%s has never reported its certificate, and could be locked out. Start or upgrade its agent, or remove it."
+                "%s has never reported its certificate, and could be locked out. Start its agent, or remove it."
                     .formatted(other)));
       }
       for (var certificate : needed) {

@@ -83,7 +83,6 @@ public enum ConditionCode {
   RESTORE_TEST_FAILED(Severity.WARNING),
   EVENT_COMMAND_FAILED(Severity.WARNING),
   TASK_FAILING(Severity.WARNING),
-  OTHER(Severity.WARNING),
 
   // For information.
   PROCEDURE_RUNNING(Severity.NOTE),
@@ -115,11 +114,8 @@ public enum ConditionCode {
     return "task " + task;
   }
 
-  /** A code of a newer agent is {@link #OTHER}. */
-  public static ConditionCode parse(String code) {
-    return Stream.of(values())
-        .filter(it -> it.name().equalsIgnoreCase(code))
-        .findFirst()
-        .orElse(OTHER);
+  /** The position of a code in this order. That of a newer agent comes last. */
+  public static long rank(String code) {
+    return Stream.of(values()).takeWhile(it -> !it.text().equals(code)).count();
   }
 }

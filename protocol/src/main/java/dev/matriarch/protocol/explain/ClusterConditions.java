@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 public final class ClusterConditions {
   private static final Comparator<Condition> CAUSES_FIRST =
       Comparator.<Condition, Boolean>comparing(it -> it.severity() == Severity.NOTE)
-          .thenComparing(it -> ConditionCode.parse(it.code()));
+          .thenComparingLong(it -> ConditionCode.rank(it.code()));
 
   private final ExplanationFacts cluster;
   private final NodeView view;

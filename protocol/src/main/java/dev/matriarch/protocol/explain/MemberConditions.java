@@ -46,10 +46,7 @@ final class MemberConditions {
 
   static List<Condition> of(ExplanationFacts cluster, MemberStatus status) {
     var all = new MemberConditions(cluster, status);
-    status
-        .conditions()
-        .or(() -> status.problems().map(it -> it.stream().map(ConditionCode.OTHER::of).toList()))
-        .ifPresent(it -> it.forEach(all::quote));
+    status.conditions().ifPresent(it -> it.forEach(all::quote));
     if (cluster.leads(status.node())) {
       all.leader();
     } else if (status.postgres().isPresent()) {

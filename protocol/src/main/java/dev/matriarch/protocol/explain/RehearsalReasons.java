@@ -48,14 +48,13 @@ final class RehearsalReasons {
   }
 
   /**
-   * The caveat for a takeover that relies on members whose agents report no rehearsal: those of
-   * earlier versions, and Patroni.
+   * The caveat for a takeover that relies on members that report no rehearsal, as with Patroni.
    */
   static Optional<String> unverified(ExplanationFacts cluster, MemberStatus successor) {
-    Predicate<MemberStatus> older = it -> it.rehearsal().isEmpty() && it.postgres().isPresent();
+    Predicate<MemberStatus> silent = it -> it.rehearsal().isEmpty() && it.postgres().isPresent();
     var names =
-        Stream.concat(Stream.of(successor), missed(cluster, older).stream())
-            .filter(older)
+        Stream.concat(Stream.of(successor), missed(cluster, silent).stream())
+            .filter(silent)
             .map(it -> it.node().value())
             .distinct()
             .sorted()

@@ -10,7 +10,7 @@ public enum Account {
   REPLICATION,
   REWIND,
   RESTAPI,
-  /** The lookup role. Agents of 0.4.0 reject a file or message that has this name. */
+  /** The lookup role. */
   PGBOUNCER;
 
   /** The name in commands and requests. */

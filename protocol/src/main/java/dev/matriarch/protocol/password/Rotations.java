@@ -26,7 +26,7 @@ public record Rotations(Map<Account, Rotation> accounts) {
     return new Rotations(all);
   }
 
-  /** An agent of 0.4.0 ignores an unknown field, but not an unknown account. */
+  /** The released format keeps the lookup role in a field of its own. */
   @JsonValue
   Map<String, Object> written() {
     var others = new TreeMap<>(accounts);

@@ -39,7 +39,7 @@ public record ReplicationSlot(
    * @param synced PostgreSQL copied it from a primary; the flag remains after a promotion
    * @param confirmed absent while the slot is being created
    * @param twoPhase whether it sends a transaction when that is prepared, which a consumer can turn
-   *     on at any time. Absent on PostgreSQL 13, and from an agent of an earlier version
+   *     on at any time. Absent on PostgreSQL 13
    */
   public record Decoding(
       String database,

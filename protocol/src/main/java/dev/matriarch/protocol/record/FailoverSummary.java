@@ -10,8 +10,8 @@ import java.util.stream.Stream;
  *
  * @param released whether the old leader stopped PostgreSQL and released its lease
  * @param ballots how many ballots the winner needed
- * @param state the {@link #outcome} and the {@link #evidence}. They share a field because release
- *     0.2.0 refuses a voter file with an unknown key, which would prevent a downgrade
+ * @param state the {@link #outcome} and the {@link #evidence}. They share a field in the released
+ *     format of the voter state file
  * @param phasesMs the duration of each phase in milliseconds, by its name in lower case
  */
 public record FailoverSummary(

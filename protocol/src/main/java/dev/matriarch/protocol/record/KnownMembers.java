@@ -19,7 +19,7 @@ import java.util.TreeMap;
  *
  * @param file {@code cluster.members}
  * @param chosen the newest list that is known to be chosen. It is kept apart from the record, so it
- *     survives a lost voter state file, and an older agent that drops the list from the record
+ *     survives a lost voter state file
  * @param recorded the list in this agent's record, which may never be chosen
  * @param elsewhere the newest such list that another agent has reported
  * @param voters those of this agent's record

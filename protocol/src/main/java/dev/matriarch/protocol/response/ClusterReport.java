@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  *
  * @param ifLeaderLost empty without a leader
  * @param sslmode present if {@code security.verify_servers} is on
- * @param conditions causes first; empty from an agent up to 0.4
+ * @param conditions causes first; empty from Patroni
  */
 @RecordBuilder
 public record ClusterReport(
@@ -57,7 +57,7 @@ public record ClusterReport(
    *
    * @param since when it became unreachable
    * @param voting present only if false
-   * @param pgbouncerProcesses empty unless all have answered, and from an agent up to 0.5
+   * @param pgbouncerProcesses empty unless all have answered
    * @param lag like the other lags, a number of bytes or {@code unknown}; empty on the leader
    */
   public record Member(

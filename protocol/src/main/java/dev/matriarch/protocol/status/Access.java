@@ -20,7 +20,7 @@ public record Access(Set<NodeId> reaches, Set<NodeId> misses, boolean admits, bo
     misses = OrderedCopy.set(misses);
   }
 
-  /** Empty for an older agent or Patroni, and before the first test. */
+  /** Empty for Patroni, and before the first test. */
   public static Optional<Access> of(MemberStatus member) {
     return member.ability().flatMap(Ability::access);
   }

@@ -151,7 +151,7 @@ class UnarchivedWalRulesTest {
   void aRefusedFileIsADuplicateOnlyIfTheArchiveWorksAndNoMemberHasLackedIt() {
     var name = segment(1, 4);
     var gap = peers(PAST, member(C, List.of(SegmentRange.of(name)), Optional.empty()));
-    var olderAgent =
+    var withoutRange =
         MemberStatus.builder(C)
             .conditions(Optional.of(List.of(ConditionCode.ARCHIVE_GAP.of("may have left a gap"))))
             .build();
@@ -162,7 +162,7 @@ class UnarchivedWalRulesTest {
     assertThat(UnarchivedWalRules.isDuplicate(name, Copy.UNKNOWN, peers(Optional.empty()), true))
         .isFalse();
     assertThat(UnarchivedWalRules.isDuplicate(name, Copy.UNKNOWN, gap, true)).isFalse();
-    assertThat(UnarchivedWalRules.isDuplicate(name, Copy.UNKNOWN, peers(PAST, olderAgent), true))
+    assertThat(UnarchivedWalRules.isDuplicate(name, Copy.UNKNOWN, peers(PAST, withoutRange), true))
         .isFalse();
     assertThat(UnarchivedWalRules.isDuplicate(name, Copy.IDENTICAL, gap, false)).isTrue();
     assertThat(UnarchivedWalRules.isDuplicate(name, Copy.DIFFERENT, gap, true)).isFalse();

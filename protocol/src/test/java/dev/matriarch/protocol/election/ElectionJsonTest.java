@@ -89,46 +89,6 @@ class ElectionJsonTest {
   }
 
   @Test
-  void aReleaseByAnOlderAgentHasNoCause() throws JsonProcessingException {
-    var release =
-        new ElectionMessage.Release(
-            ballot(6, A), Optional.of(B), Optional.empty(), Optional.of("why"), Optional.empty());
-    var old =
-        MAPPER
-            .writeValueAsString(release)
-            .replace(",\"because\":\"why\"", "")
-            .replace(",\"occasion\":null", "")
-            .replace(",\"stopMs\":null", "")
-            .replace(",\"last\":null", "");
-    assertThat(old).doesNotContain("because", "occasion", "stopMs", "last");
-    assertThat(MAPPER.readValue(old, ElectionMessage.class))
-        .isEqualTo(
-            new ElectionMessage.Release(
-                ballot(6, A),
-                Optional.of(B),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty()));
-  }
-
-  @Test
-  void aPromiseByAnOlderAgentHasForgottenNothing() throws JsonProcessingException {
-    var promise =
-        new ElectionMessage.Promise(
-            B,
-            store(B),
-            ballot(6, A),
-            new Incarnation(B, 1),
-            Optional.empty(),
-            Optional.empty(),
-            true,
-            true);
-    var old = MAPPER.writeValueAsString(promise).replace(",\"forgetful\":false", "");
-    assertThat(old).doesNotContain("forgetful");
-    assertThat(MAPPER.readValue(old, ElectionMessage.class)).isEqualTo(promise);
-  }
-
-  @Test
   void noKindOfMessageIsForgottenHere() {
     var kinds = messages().map(Object::getClass).distinct();
     assertThat(kinds.map(Class::getName))

@@ -166,11 +166,8 @@ class HealthAssessmentTest {
   }
 
   @Test
-  void theReportsOfOlderAndNewerAgentsAreShown() {
-    var older = new One(B);
-    older.problems = Optional.of(List.of("old"));
-    var newer = new One(C);
-    newer.problems = Optional.of(List.of("new"));
+  void theConditionOfANewerAgentIsShown() {
+ var newer = new One(C);
     newer.conditions =
         Optional.of(
             List.of(
@@ -182,10 +179,10 @@ class HealthAssessmentTest {
                     "new",
                     Optional.empty(),
                     Optional.empty())));
-    var all = of(healthy().hears(older).hears(newer));
+    var all = of(healthy().hears(newer));
     assertThat(all.concerns())
         .extracting(it -> it.code() + " " + it.text())
-        .containsExactly("other b: old", "later c: new");
+        .containsExactly("later c: new");
     assertThat(all.weight()).contains(Severity.ALARM);
   }
 

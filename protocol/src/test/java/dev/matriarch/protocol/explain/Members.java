@@ -193,7 +193,6 @@ public final class Members {
     Tags tags = Tags.NONE;
     long incarnation = 1;
     long toReplay;
-    Optional<List<String>> problems = Optional.empty();
     Optional<List<Condition>> conditions = Optional.empty();
     Optional<Ability> ability = Optional.of(Ability.FREE);
     Optional<String> trouble = Optional.empty();
@@ -309,7 +308,6 @@ public final class Members {
           .ability(ability)
           .trouble(trouble)
           .rehearsal(rehearsal)
-          .problems(problems)
           .conditions(conditions)
           .build();
     }

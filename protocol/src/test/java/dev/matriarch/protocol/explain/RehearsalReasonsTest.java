@@ -105,7 +105,7 @@ class RehearsalReasonsTest {
   }
 
   @Test
-  void aTakeoverThatReliesOnAnOlderAgentIsExpectedAndNotPromised() {
+  void aTakeoverThatReliesOnPatroniIsExpectedAndNotPromised() {
     var older = new One(C).rehearsal(Optional.empty());
     assertThat(loss(quorum().hears(older)))
         .isEqualTo(

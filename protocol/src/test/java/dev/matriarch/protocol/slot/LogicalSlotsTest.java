@@ -135,8 +135,8 @@ class LogicalSlotsTest {
     assertThat(plan(changed).steps()).containsExactly(DROP);
     assertThat(plan(changed.has(twoPhase)).steps()).isEmpty();
 
-    var ofOlderAgent = logical(9, 700, false, false, Optional.empty());
-    assertThat(plan(standby(ofOlderAgent).defines(true).has(twoPhase)).steps()).isEmpty();
+    var ofVersion13 = logical(9, 700, false, false, Optional.empty());
+    assertThat(plan(standby(ofVersion13).defines(true).has(twoPhase)).steps()).isEmpty();
   }
 
   @Test

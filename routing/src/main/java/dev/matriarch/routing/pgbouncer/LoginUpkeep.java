@@ -41,8 +41,8 @@ public final class LoginUpkeep {
       if (node.record().isEmpty() || (leader.isEmpty() && !node.holdsLease())) {
         return Optional.empty();
       }
-      return Optional.of(
-          new Cluster(
+      // Only the text tells a missing function from a missing privilege to connect.
+      return Optional.of(new Cluster(
               node.dynamic(),
               leader
                   .filter(it ->

@@ -214,10 +214,6 @@ public final class AcceptDataCommand extends ChangeCommand {
   }
 
   private static String refusal(Member member, AgentClient.Reply reply) {
-    return switch (reply.status()) {
-      case 404, 405, 501 ->
-          "the agent of %s is too old for accept-data. Upgrade it first.".formatted(member.name());
-      default -> "%s: %s".formatted(member.name(), reply.text());
-    };
+    return "%s: %s".formatted(member.name(), reply.isUnknownRequest() ? "it runs Patroni, which cannot accept data." : reply.text());
   }
 }

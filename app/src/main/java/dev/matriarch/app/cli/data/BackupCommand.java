@@ -138,17 +138,12 @@ public final class BackupCommand extends ChangeCommand {
         case 200 -> skip(reply.text());
         case 202 -> {
           var job = reply.as(StartedJob.class);
-          if (repository.isPresent() && job.repo().isEmpty()) {
-            throw new CliFailure(
-                "the agent at %s does not know --repo, and is writing to the first repository. Upgrade it."
-                    .formatted(agent));
-          }
           agents.prefer(agent);
           follow(agents, job.member(), job.id());
         }
         case 501 ->
             throw new CliFailure(
-                "the agent at %s cannot take backups. Upgrade it.".formatted(agent));
+                "the member at %s runs Patroni, which takes no backups.".formatted(agent));
         default ->
             throw new CliFailure(
                 "could not start a backup (status %d): %s".formatted(reply.status(), reply.text()));

@@ -58,7 +58,7 @@ record RestoreTestClient(AgentClient agents, ResultOption result) {
             .formatted(
                 action,
                 member.name(),
-                reply.status() == 501 ? "its agent is too old. Upgrade it." : reply.text()));
+                reply.status() == 501 ? "it runs Patroni." : reply.text()));
   }
 
   static Member named(ClusterReport cluster, String name) {

@@ -123,7 +123,7 @@ record Routes(ClusterReport cluster, JsonNode configuration) {
             .orElse("--route pooled requires --dbname with a database of pgbouncer.databases"));
   }
 
-  /** An unreachable member, and an agent up to 0.5, report no process. */
+  /** An unreachable member reports no process. */
   private static boolean keepsNamedStatements(Member member) {
     var processes = member.pgbouncerProcesses();
     return member.isWitness()

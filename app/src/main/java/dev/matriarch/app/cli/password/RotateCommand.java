@@ -76,7 +76,7 @@ final class RotateCommand extends ChangeCommand {
         case 200 -> out().println(reply.text());
         case 404, 405, 501 ->
             throw new CliFailure(
-                "the agent at %s cannot rotate passwords. Upgrade all agents first."
+                "the member at %s runs Patroni, which cannot rotate passwords."
                     .formatted(agent));
         case 400, 401, 403, 409, 412 ->
             throw new CliFailure("no password was changed: " + reply.text());

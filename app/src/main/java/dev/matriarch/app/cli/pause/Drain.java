@@ -52,8 +52,7 @@ final class Drain {
     }
     if (member.pgbouncerProcesses().isEmpty()) {
       throw new CliFailure(
-          ("could not count the clients of PgBouncer on %s: it does not answer, or the agent is too"
-                  + " old. Run SHOW CLIENTS on its console. The member stays in maintenance mode.")
+          "could not count the clients of PgBouncer on %s: it does not answer. Run SHOW CLIENTS on its console. The member stays in maintenance mode."
               .formatted(member.name()));
     }
     if (clients.isEmpty()) {

@@ -99,17 +99,13 @@ public record SettingsDialog(
     }
   }
 
-  /** An older leader would store the keys as those of another tool. */
+  /** A leader with Patroni or 0.6.0 would store the keys as those of another tool. */
   private void requireCurrentAgents(MemberReview review) {
     if (review.newKeys().isEmpty()) {
       return;
     }
-    // Each agent is asked about itself, because an older one does not pass the version on.
     for (var member : agents.cluster().members()) {
-      var status = Optional.of(member).filter(it -> !it.isUnreachable()).flatMap(agents::status);
-      var refusal =
-          status.flatMap(
-              it -> review.olderAgent(member.name(), true, it.configVersion().orElse(0)));
+      var refusal = review.olderAgent(member.name(), !member.isUnreachable(), member.configVersion().orElse(0));
       if (refusal.isPresent()) {
         throw new CliFailure(refusal.get());
       }

@@ -84,7 +84,7 @@ record OnlineRenewal(ClusterDirectory directory, CertificateClient cluster, int 
             .filter(it -> !known.revokes(it))
             .orElseThrow(() ->
                 new CliFailure(
-                    "the certificate of %s is not known; nothing was changed. Start or upgrade its agent, or name the other members."
+                    "the certificate of %s is not known; nothing was changed. Start its agent, or name the other members."
                         .formatted(name)));
     if (!Certificates.isSignedBy(current, directory.authorities().subList(0, 1))
         || !Certificates.facts(current).commonName().equals(name)

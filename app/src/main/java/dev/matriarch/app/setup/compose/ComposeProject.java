@@ -195,14 +195,11 @@ public record ComposeProject(ComposeFile file, List<Member> members, boolean wit
     return String.valueOf(target.clients().path().getFileName());
   }
 
-  /** One file serves all members. Scripts for 0.5.0 write to the link. */
+  /** One file serves all members. */
   private void shareHaproxy(ClusterDirectory target) throws IOException {
     edit(
         target.clients().haproxy(),
         it -> HaproxyBind.ALL.applyTo(HaproxyConfiguration.followingDns(it)));
-    Files.createSymbolicLink(
-        target.path().resolve(ClientFolder.HAPROXY),
-        Path.of(clientsName(target), ClientFolder.HAPROXY));
     for (var member : members) {
       Files.delete(target.folder(member).file(ClientFolder.HAPROXY));
     }

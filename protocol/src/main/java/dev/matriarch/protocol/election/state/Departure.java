@@ -23,7 +23,7 @@ public record Departure(boolean released, Optional<String> because, Optional<Nod
     this(released, because, Optional.empty());
   }
 
-  /** Whether nothing has failed. With etcd, Patroni and older agents give no reason. */
+  /** Whether nothing has failed. With etcd, Patroni gives no reason. */
   public boolean isPlanned() {
     return released
         && because.stream().allMatch(it -> Stream.of(REQUESTED, STOPPING).anyMatch(it::startsWith));

@@ -45,7 +45,7 @@ public sealed interface ElectionMessage {
    * @param ttlMs the requested lease in milliseconds, or {@link #NO_LEASE}
    * @param position the end of the leader's WAL, if its PostgreSQL is running
    * @param primary whether its PostgreSQL is running as a primary
-   * @param confirmed the highest that the leader knows of; empty from release 0.6.0 and earlier
+   * @param confirmed the highest that the leader knows of; empty from release 0.6.0
    */
   record Beat(
       NodeId from,
@@ -170,7 +170,7 @@ public sealed interface ElectionMessage {
    * @param forgetful whether it has no record, but may have lost one with an earlier state file
    * @param unmeasured whether it may have data, but has no position to report
    * @param exact whether the position was measured behind a fence, and is the end of the last
-   *     complete record, from which the voter will follow; false from release 0.4.0 and earlier
+   *     complete record, from which the voter will follow
    * @param confirmed the highest that the voter has heard of; empty from release 0.6.0 and earlier
    */
   record Promise(

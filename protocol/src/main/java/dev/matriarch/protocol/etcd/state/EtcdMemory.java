@@ -101,7 +101,7 @@ public record EtcdMemory(
     return with().leaderSeenAt(now).released(false).build();
   }
 
-  /** Why the last leader stepped down. Patroni and older agents give no reason. */
+  /** Why the last leader stepped down. Patroni gives no reason. */
   public Optional<String> releaseReason() {
     return released ? keys.status().value().flatMap(StatusKey::reason) : Optional.empty();
   }

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param position the end of its WAL, if known
  * @param fenced whether it receives no WAL until there is a new leader; never true for Patroni
  * @param systemIdentifier of its data, if reported
- * @param continuity unknown for Patroni and for older agents
+ * @param continuity unknown for Patroni
  */
 @RecordBuilder
 public record PeerAnswer(

@@ -10,7 +10,6 @@ import java.util.Optional;
  * @param repository absent: not the leader, or it has not read the repository yet
  * @param archiver absent: not the leader, or archiving works
  * @param job the running or the last backup of this agent, also after it has lost the lease
- * @param tests absent from earlier agents
  * @param recovered what this cluster has recently recovered from a repository
  */
 public record BackupReport(
@@ -46,9 +45,9 @@ public record BackupReport(
    * @param last the last good backup
    * @param hole a file that a recovery from that backup needs, and that the archive lacks
    * @param error why the stanza cannot be read or used; the other values may then be outdated
-   * @param others the repositories that do not have {@code last}; absent from earlier agents
+   * @param others the repositories that do not have {@code last}
    * @param damage the newest backup, if it has invalid page checksums
-   * @param recent the last few good backups, newest first; absent from earlier agents
+   * @param recent the last few good backups, newest first
    */
   public record Repository(
       Optional<Backup> last,

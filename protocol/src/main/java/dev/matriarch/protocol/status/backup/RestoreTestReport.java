@@ -34,7 +34,7 @@ public record RestoreTestReport(
    *
    * @param number orders the results, because the clocks of the members can differ
    * @param passedAt the end of the last test of the same subject that passed, or zero
-   * @param subject identifies the data and the repository; absent from earlier agents
+   * @param subject identifies the data and the repository; absent in a result that 0.5.0 has stored
    */
   public record Result(
       long number,
@@ -85,15 +85,14 @@ public record RestoreTestReport(
     return withOutdated(isOutdated ? Optional.of(true) : Optional.empty());
   }
 
-  /** Keeps the newer of each. An earlier agent passes a result on without its subject. */
+  /** Keeps the newer of each. */
   public RestoreTestReport merged(Optional<Result> result, Optional<Canceled> other) {
     var newest =
         Stream.concat(last.stream(), result.stream())
             .max(
                 Comparator.comparingLong(Result::number)
                     .thenComparingLong(Result::finishedAt)
-                    .thenComparing(Result::member)
-                    .thenComparing(it -> it.subject().isPresent()));
+                    .thenComparing(Result::member));
     return with()
         .last(newest)
         .canceled(

@@ -7,8 +7,8 @@ import java.util.Optional;
  * What an agent reports about one PgBouncer process on its host.
  *
  * @param hold the number of the last {@link Hold} that the agent has acted on, or 0
- * @param logins empty until its configuration is known, and from an older agent
- * @param program empty until its console has answered, and from an agent up to 0.5
+ * @param logins empty until its configuration is known
+ * @param program empty until its console has answered
  * @param clients only while the member is in maintenance mode, so that a changing number does not
  *     make every member decide anew all day; empty if the console does not answer
  */

@@ -18,7 +18,7 @@ public record Rebuilding(boolean rewinds, NodeId source, String because, Amount 
    * The progress in bytes.
    *
    * @param total 0 until it is known
-   * @param secondsLeft absent until a speed is known, and from earlier agents
+   * @param secondsLeft absent until a speed is known
    * @param restore present if the data comes from the backup repository
    */
   public record Amount(

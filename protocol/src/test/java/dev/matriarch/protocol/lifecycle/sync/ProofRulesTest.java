@@ -73,7 +73,7 @@ class ProofRulesTest {
                 "on another timeline", afterPromise(5, STANDBY, PARENT - 1, 100, true),
                 "for an earlier ballot", afterPromise(4, STANDBY, PARENT, 100, true),
                 "for other data", afterPromise(5, new Incarnation(C, 2), PARENT, 100, true),
-                "from an older agent", afterPromise(5, STANDBY, PARENT, 100, false)))
+                "not behind a fence", afterPromise(5, STANDBY, PARENT, 100, false)))
         .allSatisfy((which, names) -> assertThat(names).as(which).isEqualTo(StandbyNames.HOLD));
   }
 

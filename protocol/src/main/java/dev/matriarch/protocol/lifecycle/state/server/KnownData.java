@@ -34,7 +34,7 @@ public sealed interface KnownData {
    * The end of the last complete record of a fenced standby.
    *
    * @param covers a voter's position up to which all WAL was fetched. It is later than {@code end}
-   *     if it is inside a record, as version 0.4.0 reports it during a replay backlog
+   *     if it is inside a record
    */
   record Measured(Optional<String> systemIdentifier, Position end, Optional<Position> covers)
       implements KnownData {}

@@ -202,8 +202,7 @@ public final class Passwords {
       var silence =
           new OperatorAnswer(
               OperatorAnswer.Result.UNKNOWN,
-              "the leader %s did not respond. Run the command again."
-                  .formatted(leader.get()));
+              "the leader %s did not respond. Run the command again.".formatted(leader.get()));
       var _ =
           requests
               .call(ROTATION_TIMEOUT, id -> send(leader.get(), new Forwarded(self, id, request)))

@@ -168,8 +168,7 @@ class MembersTest {
     var list = book.known().change(B, Optional.of(moved), 1).list();
     var current = Statuses.at(B, "0/2");
     members.tell(
-        new Members.Told(
-            current, new AddressBook.Announcement(moved, list, Optional.empty())));
+        new Members.Told(current, new AddressBook.Announcement(moved, list, Optional.empty())));
     assertThat(watcher.receiveSeveralMessages(2).getLast().members()).containsEntry(B, current);
     members.tell(told(Statuses.at(B, "0/1")));
     publish("0/3");

@@ -232,8 +232,7 @@ class WireMessageTest {
     var tree = cbor.readTree(bytes(told));
     ((ObjectNode) tree.at("/status/slots")).remove("used");
     var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
-    assertThat(arrived.status().slots().orElseThrow().slots())
-        .isEqualTo(slots.slots());
+    assertThat(arrived.status().slots().orElseThrow().slots()).isEqualTo(slots.slots());
     assertThat(arrived.status().slots().orElseThrow().used()).isEmpty();
   }
 
@@ -244,8 +243,7 @@ class WireMessageTest {
             3,
             new TreeMap<>(Map.of(status.node(), address)),
             new TreeMap<>(Map.of(status.node(), List.of(new Endpoint("old", 7400)))));
-    return new Members.Told(
-        status, new AddressBook.Announcement(address, list, Optional.of(list)));
+    return new Members.Told(status, new AddressBook.Announcement(address, list, Optional.of(list)));
   }
 
   @Test

@@ -11,9 +11,8 @@ import dev.matriarch.app.cli.QueryCommand;
 import dev.matriarch.app.cli.RecoverMajorityCommand;
 import dev.matriarch.app.cli.ReinitCommand;
 import dev.matriarch.app.cli.ReloadCommand;
-import dev.matriarch.app.cli.RestartAgentCommand;
-import dev.matriarch.app.client.Dialect;
 import dev.matriarch.app.cli.RemoveClusterCommand;
+import dev.matriarch.app.cli.RestartAgentCommand;
 import dev.matriarch.app.cli.RestartCommand;
 import dev.matriarch.app.cli.SlotsCommand;
 import dev.matriarch.app.cli.TopologyCommand;
@@ -38,6 +37,7 @@ import dev.matriarch.app.cli.switchover.FailoverCommand;
 import dev.matriarch.app.cli.switchover.SwitchoverCommand;
 import dev.matriarch.app.cli.top.TopCommand;
 import dev.matriarch.app.cli.transport.ApplyTlsCommand;
+import dev.matriarch.app.client.Dialect;
 import dev.matriarch.app.container.ContainerConfigCommand;
 import dev.matriarch.app.demo.DemoCheckCommand;
 import dev.matriarch.app.demo.DemoScreenCommand;
@@ -128,10 +128,7 @@ final class Commands {
                   SimulateCommand.class, "Test the agent's decisions with simulated faults")));
 
   private static final List<Class<?>> UNLISTED =
-      List.of(
-          ContainerConfigCommand.class,
-          DemoScreenCommand.class,
-          DemoCheckCommand.class);
+      List.of(ContainerConfigCommand.class, DemoScreenCommand.class, DemoCheckCommand.class);
 
   private Commands() {}
 

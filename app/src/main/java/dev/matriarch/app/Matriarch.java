@@ -82,9 +82,8 @@ public final class Matriarch implements Callable<Integer> {
   /** Building a command's parser takes reflection, so only those that are named are built. */
   private static List<Class<?>> needed(Dialect dialect, List<String> words) {
     var all = Commands.all(dialect);
-    var named = all.stream()
-            .filter(it -> words.contains(it.getAnnotation(Command.class).name()))
-            .toList();
+    var named =
+        all.stream().filter(it -> words.contains(it.getAnnotation(Command.class).name())).toList();
     return named.isEmpty() || words.contains("help") ? all : named;
   }
 

@@ -19,7 +19,17 @@ final class UnknownCommand implements IParameterExceptionHandler {
   private static final List<String> CHANGE_THE_LEADER = List.of("failover", "switchover");
 
   private static final Map<String, String> SYNONYMS =
-      Map.of("status", "list", "members", "list", "ls", "list", "start", "run FILE", "remove", "member remove");
+      Map.of(
+          "status",
+          "list",
+          "members",
+          "list",
+          "ls",
+          "list",
+          "start",
+          "run FILE",
+          "remove",
+          "member remove");
 
   private final IParameterExceptionHandler otherwise;
 

@@ -11,9 +11,9 @@ import dev.matriarch.app.setup.folder.MemberFolder;
 import dev.matriarch.backup.repository.StoredConfiguration;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.file.FileDisk;
 import dev.matriarch.config.password.RotationFile;
 import dev.matriarch.config.source.MemberListFile;
-import dev.matriarch.persistence.file.FileDisk;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.data.OwnDirectories;
 import dev.matriarch.postgres.file.ArchiveGapFile;
@@ -73,11 +73,15 @@ class StoredFilesTest {
       case "left-store" -> new Reading(new LeavingFile(dir).read(), "10.0.0.1");
       case "passwords.json" -> new Reading(RotationFile.in(dir).read(), "REPLICATION");
       case "certificates.json" -> new Reading(new CertificateStore(dir).get(), "node1");
-      case "operators.json" -> new Reading(new CertificateStore(dir).operators().all(), "commonName");
-      case "events.jsonl" -> new Reading(Event.parse(new ObjectMapper().readTree(file.toFile())), "failover");
+      case "operators.json" ->
+          new Reading(new CertificateStore(dir).operators().all(), "commonName");
+      case "events.jsonl" ->
+          new Reading(Event.parse(new ObjectMapper().readTree(file.toFile())), "failover");
       case "adoption.json" -> new Reading(adoption(), "10.0.0.1");
-      case "00000001.matriarch" -> new Reading(storedConfiguration(file), "synchronous_mode=quorum");
-      case "matriarch.incarnation" -> new Reading(new IncarnationFile(dir, NODE).read().report(), "[42]");
+      case "00000001.matriarch" ->
+          new Reading(storedConfiguration(file), "synchronous_mode=quorum");
+      case "matriarch.incarnation" ->
+          new Reading(new IncarnationFile(dir, NODE).read().report(), "[42]");
       case "matriarch.generation" -> new Reading(new GenerationFile(dir).read(), "42");
       case "matriarch.promoted" -> new Reading(new PromotionFile(dir, NODE).read(), "[42]");
       case "rebuild" -> new Reading(new RebuildMark(dir).isOf(RebuildMark.Work.REWIND), "true");
@@ -86,12 +90,16 @@ class StoredFilesTest {
       case "member-slots" -> new Reading(new MemberSlotsFile(dir).names(), "node2");
       case "scheduled-restart" -> new Reading(new ScheduledRestartFile(dir).read(), "PRIMARY");
       case "archive-gap" -> new Reading(new ArchiveGapFile(dir).gaps(), SEGMENT);
-      case "archived-wal" -> new Reading(new ArchivedRanges(dir, new WalOrigin("7312345678901234567", 1)).read(), SEGMENT);
+      case "archived-wal" ->
+          new Reading(
+              new ArchivedRanges(dir, new WalOrigin("7312345678901234567", 1)).read(), SEGMENT);
       case "restore" -> step(file, "protocol.restore.RestoreState", SUFFIX);
       case "restore-wal" -> step(file, "backup.restore.RequiredWal", SUFFIX);
       case "restore-test" -> step(file, "protocol.restore.RestorePlan", SUFFIX);
-      case "restore-test-result" -> step(file, "protocol.status.backup.RestoreTestReport$Result", "node1");
-      case "restore-test-unfinished" -> step(file, "protocol.status.backup.RestoreTestReport$Canceled", "node1");
+      case "restore-test-result" ->
+          step(file, "protocol.status.backup.RestoreTestReport$Result", "node1");
+      case "restore-test-unfinished" ->
+          step(file, "protocol.status.backup.RestoreTestReport$Canceled", "node1");
       case "dump" -> step(file, "backup.restore.DumpState", SUFFIX);
       case "upgrade" -> step(file, "protocol.upgrade.UpgradeState", SUFFIX);
       case "upgrade-prepared" -> step(file, "upgrade.UpgradedDataSwitch$Stored", SUFFIX);
@@ -101,7 +109,8 @@ class StoredFilesTest {
 
   /** By name, because some of the types are not public. */
   private static Reading step(Path file, String type, String expected) throws Exception {
-    return new Reading(new StepFile<>(file, Class.forName("dev.matriarch." + type)).read(), expected);
+    return new Reading(
+        new StepFile<>(file, Class.forName("dev.matriarch." + type)).read(), expected);
   }
 
   private static Object voterState(Path file) throws IOException {
@@ -117,7 +126,9 @@ class StoredFilesTest {
   }
 
   private Object adoption() throws IOException {
-    var text = Files.readString(Path.of("../config/src/test/resources/good/minimal.yml")) + "bootstrap: {system_identifier: '7312345678901234567'}\n";
+    var text =
+        Files.readString(Path.of("../config/src/test/resources/good/minimal.yml"))
+            + "bootstrap: {system_identifier: '7312345678901234567'}\n";
     var loaded = (SettingsResult.Loaded) SettingsLoader.parse(text);
     return AdoptionFile.in(new MemberFolder(dir), loaded.settings());
   }

@@ -178,10 +178,18 @@ class InitAdoptTest {
     var post =
         first.onHost(
             List.of(
-                "curl", "-sw", " %{http_code}", "--noproxy", "*", "--user", "admin:" + password, "--json",
+                "curl",
+                "-sw",
+                " %{http_code}",
+                "--noproxy",
+                "*",
+                "--user",
+                "admin:" + password,
+                "--json",
                 "{\"member\": \"%s\"}".formatted(member.name()),
                 "http://%s/remove".formatted(first.place().rest())));
-    cluster.await("the vote to be revoked", TestCluster.TIMEOUT, () -> post.run().strip().endsWith(" 200"));
+    cluster.await(
+        "the vote to be revoked", TestCluster.TIMEOUT, () -> post.run().strip().endsWith(" 200"));
   }
 
   private void awaitAdoption() {

@@ -42,8 +42,7 @@ public record UpgradeLinks(
         } catch (TimeoutException | ExecutionException _) {
           if (HostClock.now().compareTo(deadline) > 0
               || cluster.view().statusIfReachable(member).isEmpty()) {
-            throw new StepFailure(
-                "the agent does not respond.");
+            throw new StepFailure("the agent does not respond.");
           }
         }
       }

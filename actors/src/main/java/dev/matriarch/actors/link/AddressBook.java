@@ -99,12 +99,15 @@ public final class AddressBook {
 
   /** Takes what came with a status. Returns false if the sender is a removed or replaced host. */
   public boolean accept(NodeId from, Announcement theirs) {
-    update(it -> it.withChosen(theirs.list()).withUnconfirmed(theirs.unconfirmed()).withHeard(from, theirs.address()));
+    update(it ->
+        it.withChosen(theirs.list())
+            .withUnconfirmed(theirs.unconfirmed())
+            .withHeard(from, theirs.address()));
     if (known.list().hasRetired(from, theirs.address())) {
       if (ignored.add(from)) {
         LOG.warn(
-            "ignoring the agent of {} at {}: the member was removed, or has another address. Stop that"
-                + " agent, or admit it with `matriarch member add` or `set-address`.",
+            "ignoring the agent of {} at {}: the member was removed, or has another address. Stop"
+                + " that agent, or admit it with `matriarch member add` or `set-address`.",
             from,
             theirs.address());
       }

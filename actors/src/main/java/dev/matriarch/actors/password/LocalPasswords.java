@@ -61,7 +61,10 @@ public record LocalPasswords(
       return new Receipt(store.get(), logins(), obstacle, Optional.empty());
     }
     return new Receipt(
-        store.get(), logins(), obstacle, poolers().map(LookupSwitch::new).flatMap(it -> it.obstacle().or(it::await)));
+        store.get(),
+        logins(),
+        obstacle,
+        poolers().map(LookupSwitch::new).flatMap(it -> it.obstacle().or(it::await)));
   }
 
   /** A fingerprint of each name and password in effect. */

@@ -189,8 +189,7 @@ public final class RotationRun {
   private Receipt accept(NodeId member, CompletableFuture<Receipt> call) {
     if (call.isCompletedExceptionally()) {
       throw new StepFailure(
-          "the agent of %s does not respond. Check `matriarch doctor`."
-              .formatted(member));
+          "the agent of %s does not respond. Check `matriarch doctor`.".formatted(member));
     }
     var receipt = call.join();
     require(member, receipt);

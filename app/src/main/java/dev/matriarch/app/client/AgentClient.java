@@ -182,8 +182,8 @@ public final class AgentClient implements AutoCloseable {
     return List.copyOf(known).stream()
         .flatMap(agent -> slots(agent).stream())
         .findFirst()
-        .orElseThrow(
-            () -> new CliFailure("no member reports replication slots. Patroni does not report them."));
+        .orElseThrow(() ->
+            new CliFailure("no member reports replication slots. Patroni does not report them."));
   }
 
   /** As this member sees them; none if it does not report them. */

@@ -450,7 +450,8 @@ class SetupCommandsTest {
         .containsOnlyKeys("pg1", "no", "w", "haproxy")
         .hasEntrySatisfying("no", it -> assertThat(it).containsEntry("image", "example/db:1"));
     assertThat(file.get("volumes")).containsOnlyKeys("pg1-data", "no-data", "w-data");
-    assertThat(text("c/haproxy.cfg")).contains("resolvers dns", "server no no:5432", "bind *:5000");
+    assertThat(text("c/client/haproxy.cfg"))
+        .contains("resolvers dns", "server no no:5432", "bind *:5000");
     assertThat(written("pg1").bootstrap().method()).asString().contains("container/bootstrap");
     for (var member : List.of("pg1", "w")) {
       assertThat(written(member).cluster().dataDir()).hasToString("/var/lib/postgresql/agent");
@@ -469,10 +470,7 @@ class SetupCommandsTest {
             "--route direct --host haproxy\n");
     assertThat(text("c/compose.yaml"))
         .contains("127.0.0.1:5002:5002", "./client.d:/usr/local/etc/haproxy:");
-    assertThat(
-            Files.isSameFile(
-                folder.resolve("c/haproxy.cfg"), folder.resolve("c/client.d/haproxy.cfg")))
-        .isTrue();
+    assertThat(folder.resolve("c/client.d/haproxy.cfg")).isRegularFile();
     assertThat(text("c/haproxy.cfg")).contains("server pg1 pg1:6432");
     assertThat(text("c/pg1/pgbouncer.ini"))
         .contains(

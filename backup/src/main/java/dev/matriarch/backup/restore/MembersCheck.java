@@ -23,9 +23,7 @@ record MembersCheck(PostgresHost host, UpgradeLinks links) {
     var problems = new ArrayList<String>();
     MemberFacts.ofOthers(links)
         .forEach((member, facts) ->
-            facts
-                .site().problems(sizes)
-                .forEach(it -> problems.add(member + ": " + it)));
+            facts.site().problems(sizes).forEach(it -> problems.add(member + ": " + it)));
     if (!problems.isEmpty()) {
       problems.add("To continue without a member, stop its agent and use --ignore-unreachable.");
     }

@@ -63,14 +63,18 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
       keys.add("virtual_ip");
     }
     keys.addAll(settings.security().enabledKeys());
-    settings.backup().filter(BackupSettings::isEncrypted).ifPresent(_ -> keys.add("backup.encrypt"));
+    settings
+        .backup()
+        .filter(BackupSettings::isEncrypted)
+        .ifPresent(_ -> keys.add("backup.encrypt"));
     return keys;
   }
 
   /**
    * Why the change is refused because of this member.
    *
-   * @param version the {@link DynamicSettings#VERSION} that it reports; zero for Patroni, and if it is unreachable
+   * @param version the {@link DynamicSettings#VERSION} that it reports; zero for Patroni, and if it
+   *     is unreachable
    */
   public Optional<String> olderAgent(String member, boolean isReachable, int version) {
     var unknown = unknownTo(version);

@@ -128,9 +128,10 @@ class SharedKeysTest {
       var on = yaml("{virtual_ip: 192.0.2.7, security: {%s: true}}".formatted(key));
       var adding = MemberReview.of(Map.of(), on);
 
-      assertThat(adding.olderAgent("b", true, 0).orElseThrow()).contains("security." + key + " cannot");
+      assertThat(adding.olderAgent("b", true, 0).orElseThrow())
+          .contains("security." + key + " cannot");
       assertThat(adding.olderAgent("b", true, 5)).isEmpty();
- assertThat(MemberReview.of(on, Map.of()).olderAgent("b", false, 0)).isEmpty();
+      assertThat(MemberReview.of(on, Map.of()).olderAgent("b", false, 0)).isEmpty();
     }
   }
 

@@ -46,7 +46,8 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
    * Fetches the WAL. An interrupt ends the streaming, but not the fence that follows.
    *
    * @param source the other standby
-   * @param until the end of its WAL. If that is inside a record, the position after the fetch is lower
+   * @param until the end of its WAL. If that is inside a record, the position after the fetch is
+   *     lower
    * @param allowed polled continuously; false cancels the fetch
    * @param stallTimeout the fetch fails after this long without progress
    */

@@ -104,9 +104,7 @@ class GuardianClockTest {
   void noPrimaryStartsWhereTheClockCannotBeRead() throws Exception {
     container.show("100.0 0.0\n");
 
-    var reason =
-        TestInstance.reasonOf(
-            container.inside(() -> launch( TestInstance.in(LEASE))));
+    var reason = TestInstance.reasonOf(container.inside(() -> launch(TestInstance.in(LEASE))));
 
     assertThat(reason)
         .contains("/proc/uptime, and it contains '100.0 0.0'", "restart the container");
@@ -120,7 +118,9 @@ class GuardianClockTest {
   private Guardian.Start launch(long deadline) throws IOException {
     var home =
         new GuardianHome(
-            TestInstance.GUARDIAN, root.resolve("control"), Files.createDirectories(root.resolve("data")));
+            TestInstance.GUARDIAN,
+            root.resolve("control"),
+            Files.createDirectories(root.resolve("data")));
     return Guardian.start(
         new PostmasterLaunch(
             home, OsUser.of(root), List.of("sleep", "60"), Map.of(), Optional.of(deadline)));

@@ -47,9 +47,7 @@ final class RehearsalReasons {
                 .collect(Collectors.joining("; ", "too few standbys can be fenced: ", "")));
   }
 
-  /**
-   * The caveat for a takeover that relies on members that report no rehearsal, as with Patroni.
-   */
+  /** The caveat for a takeover that relies on members that report no rehearsal, as with Patroni. */
   static Optional<String> unverified(ExplanationFacts cluster, MemberStatus successor) {
     Predicate<MemberStatus> silent = it -> it.rehearsal().isEmpty() && it.postgres().isPresent();
     var names =

@@ -18,8 +18,7 @@ import java.util.stream.Stream;
  * @param memberAddresses those of all members, as this one resolves them
  * @param software the version of each extension, library and collation provider, and the missing
  *     locales of databases
- * @param maps the lines of {@code pg_ident.conf}; unknown before PostgreSQL
- *     15
+ * @param maps the lines of {@code pg_ident.conf}; unknown before PostgreSQL 15
  */
 public record ServerProfile(
     Map<String, String> parameters,

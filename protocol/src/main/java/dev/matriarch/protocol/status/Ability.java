@@ -14,8 +14,8 @@ import java.util.Set;
  * @param fencedFor the ballot, {@code term/candidate}, for which it neither receives nor writes WAL
  * @param roomForWal its WAL disk has ample free space; false if unknown
  * @param obstacle describes a problem of its host, such as a required watchdog that cannot be used.
- *     Without one, it repeats the duties' {@code collationFault} or the {@code outage}, for
- *     agents of 0.6.0
+ *     Without one, it repeats the duties' {@code collationFault} or the {@code outage}, for agents
+ *     of 0.6.0
  * @param duties empty if there is nothing to report
  * @param store the ID of its voter state file
  * @param configVersion which keys of the dynamic configuration its agent understands

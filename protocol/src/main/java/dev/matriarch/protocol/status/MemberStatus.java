@@ -66,8 +66,7 @@ import java.util.Set;
  * @param rehearsal the result of the failover rehearsal; empty on a witness
  * @param replacedAlive for operators, that a failover replaced this member as the leader while it
  *     was still running, and which timeout would have avoided that
- * @param problems the warnings and alarms of {@code conditions} as text, which the REST API
- *     shows
+ * @param problems the warnings and alarms of {@code conditions} as text, which the REST API shows
  * @param archiveBacklog only on a primary with {@code archive_mode = on}, if known
  * @param backup only if it watches the backups as the leader, has taken one, or knows of a restore
  *     test

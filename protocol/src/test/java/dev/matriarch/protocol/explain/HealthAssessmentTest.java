@@ -167,7 +167,7 @@ class HealthAssessmentTest {
 
   @Test
   void theConditionOfANewerAgentIsShown() {
- var newer = new One(C);
+    var newer = new One(C);
     newer.conditions =
         Optional.of(
             List.of(

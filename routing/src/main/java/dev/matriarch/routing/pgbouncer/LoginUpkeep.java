@@ -42,7 +42,8 @@ public final class LoginUpkeep {
         return Optional.empty();
       }
       // Only the text tells a missing function from a missing privilege to connect.
-      return Optional.of(new Cluster(
+      return Optional.of(
+          new Cluster(
               node.dynamic(),
               leader
                   .filter(it ->

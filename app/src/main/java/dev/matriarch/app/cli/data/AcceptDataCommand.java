@@ -214,6 +214,9 @@ public final class AcceptDataCommand extends ChangeCommand {
   }
 
   private static String refusal(Member member, AgentClient.Reply reply) {
-    return "%s: %s".formatted(member.name(), reply.isUnknownRequest() ? "it runs Patroni, which cannot accept data." : reply.text());
+    return "%s: %s"
+        .formatted(
+            member.name(),
+            reply.isUnknownRequest() ? "it runs Patroni, which cannot accept data." : reply.text());
   }
 }

@@ -56,9 +56,7 @@ record RestoreTestClient(AgentClient agents, ResultOption result) {
     return new CliFailure(
         "could not %s on %s: %s"
             .formatted(
-                action,
-                member.name(),
-                reply.status() == 501 ? "it runs Patroni." : reply.text()));
+                action, member.name(), reply.status() == 501 ? "it runs Patroni." : reply.text()));
   }
 
   static Member named(ClusterReport cluster, String name) {

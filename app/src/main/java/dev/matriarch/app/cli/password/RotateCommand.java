@@ -76,8 +76,7 @@ final class RotateCommand extends ChangeCommand {
         case 200 -> out().println(reply.text());
         case 404, 405, 501 ->
             throw new CliFailure(
-                "the member at %s runs Patroni, which cannot rotate passwords."
-                    .formatted(agent));
+                "the member at %s runs Patroni, which cannot rotate passwords.".formatted(agent));
         case 400, 401, 403, 409, 412 ->
             throw new CliFailure("no password was changed: " + reply.text());
         default -> throw new CliFailure(reply.text());

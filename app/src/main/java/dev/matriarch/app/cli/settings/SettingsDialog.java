@@ -15,7 +15,6 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * Shows a change of the dynamic configuration as a diff, asks for confirmation, and applies it.
@@ -105,7 +104,9 @@ public record SettingsDialog(
       return;
     }
     for (var member : agents.cluster().members()) {
-      var refusal = review.olderAgent(member.name(), !member.isUnreachable(), member.configVersion().orElse(0));
+      var refusal =
+          review.olderAgent(
+              member.name(), !member.isUnreachable(), member.configVersion().orElse(0));
       if (refusal.isPresent()) {
         throw new CliFailure(refusal.get());
       }

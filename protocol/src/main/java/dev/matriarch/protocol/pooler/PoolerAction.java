@@ -12,7 +12,7 @@ public sealed interface PoolerAction {
   /** Work that ends with a {@link PoolerResult}. */
   sealed interface Work extends PoolerAction {}
 
-  /** Make this the target, and read the target back. Without a primary, only read it. */
+  /** Make this the target by the {@link ReloadRules}. Without a primary, only read the target. */
   record Route(Optional<Endpoint> primary) implements Work {}
 
   /** End the connections that remain to the previous target. */

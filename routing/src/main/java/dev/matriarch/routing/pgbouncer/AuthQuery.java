@@ -99,7 +99,11 @@ public record AuthQuery(String text) {
 
   /** Whether it is known to return null passwords. The operator's own query may do so too. */
   public boolean isUnsafe() {
-    return text.contains(NULL_IF_EXPIRED) && !text.contains(FILTER);
+    return text.contains(NULL_IF_EXPIRED) && !isRepaired();
+  }
+
+  boolean isRepaired() {
+    return text.contains(FILTER);
   }
 
   /** Whether an earlier version has installed it, and the operator has not edited it. */

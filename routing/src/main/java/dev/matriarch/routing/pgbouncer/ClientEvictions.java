@@ -31,17 +31,15 @@ record ClientEvictions(Console console, PendingUndo undo) {
 
   /**
    * A KILL before the reload spares the clients that follow it. The previous primary may be alive.
-   *
-   * @param text of the {@link DatabasesFile} with this primary
    */
-  void beforeReload(Endpoint primary, String text, LoginFiles agents) throws IOException {
-    var stale = StaleConnections.beforeReload(console, primary);
+  void beforeReload(DatabasesFile.Content next, LoginFiles agents) throws IOException {
+    var stale = StaleConnections.beforeReload(console, next.primary());
     if (!stale.needsKill()) {
       return;
     }
     // An entry of the operator's may have the same target, and keeps it.
     var file = OperatorFile.read(console.setting("conffile"), agents);
-    var managed = DatabasesFile.entries(text).keySet();
+    var managed = DatabasesFile.entries(next.text()).keySet();
     var databases = new HashSet<>(stale.databases());
     databases.removeIf(
         it -> !managed.contains(it) && (file.isUnread() || file.databases().contains(it)));

@@ -211,6 +211,7 @@ public final class Console implements AutoCloseable {
     try {
       var output = Optional.ofNullable(outputs.poll(wait.toNanos(), TimeUnit.NANOSECONDS));
       if (output.filter(Optional::isEmpty).isPresent()) {
+        outputs.add(Optional.empty()); // so that the next command does not wait for its timeout
         throw new IOException(lastWords.isEmpty() ? "psql has exited" : lastWords);
       }
       return output.flatMap(it -> it);

@@ -9,29 +9,28 @@ import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;
 import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.pooler.PoolerState;
-import dev.matriarch.protocol.status.pooler.PoolerReport;
+import dev.matriarch.protocol.pooler.ReloadRules;
+import dev.matriarch.protocol.pooler.ReloadRules.Loaded;
+import dev.matriarch.protocol.pooler.ReloadRules.Observed;
+import dev.matriarch.protocol.pooler.ReloadRules.Schedule;
+import dev.matriarch.protocol.pooler.ReloadRules.Step;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Performs the actions of {@link PoolerRules} on one PgBouncer process. For one thread. */
+/**
+ * Performs the actions of {@link PoolerRules} and {@link ReloadRules} on one PgBouncer process. For
+ * one thread.
+ */
 final class ConsoleWork implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConsoleWork.class);
-
-  /**
-   * Like PAUSE, RELOAD fails the logins to the server that it interrupts, so it waits this long for
-   * a quiet moment.
-   */
-  private static final Duration POSTPONED_MAX = Duration.ofSeconds(5);
-
-  private static final Duration REPEAT_MAX = Duration.ofMinutes(1);
 
   private final PostgresHost host;
   private final Path socket;
@@ -43,37 +42,34 @@ final class ConsoleWork implements AutoCloseable {
   private final DatabaseList databases;
   private final RefusedLookups refusedLookups;
   private final AcceptProbe probe;
+  private final BooleanSupplier isCutOff;
   private Optional<Console> console = Optional.empty();
 
   /** Whether the console waits for the answer to PAUSE. It accepts nothing else meanwhile. */
   private boolean isPausing;
 
-  /** The text that PgBouncer is taken to have loaded. Before 1.24 each RELOAD renews all TLS. */
-  private Optional<String> loaded = Optional.empty();
-
-  private boolean isCutOff;
+  /** Whether the process behind the console is yet to be inspected. It may have restarted. */
   private boolean isNewLogin;
-  private boolean isOutdated;
-  private boolean includesLogins;
-  private Map<String, String> config = Map.of();
-  private StatementIsolation isolation = StatementIsolation.NONE;
 
   /** Whether idle server connections can have statements from before the isolation began. */
   private boolean hasSharedStatements;
 
-  private Optional<PoolerReport.Program> program = Optional.empty();
+  private Loaded shown = Loaded.NOTHING;
   private Optional<Integer> clients = Optional.empty();
-  private Optional<Duration> reloadBy = Optional.empty();
+  private Schedule schedule = Schedule.NONE;
   private Duration reloadedAt = HostClock.now();
-  private Duration repeatAfter = Duration.ZERO;
-  private Optional<Endpoint> routedTo = Optional.empty();
 
+  /**
+   * @param isCutOff whether this member cannot reach the primary, and no failover will change that
+   */
   ConsoleWork(
       PostgresHost host,
       Path socket,
       HoldFile holdFile,
       LoginUpkeep logins,
-      DatabaseList databases) {
+      DatabaseList databases,
+      BooleanSupplier isCutOff) {
+    this.isCutOff = isCutOff;
     this.databases = databases;
     this.host = host;
     this.socket = socket;
@@ -91,15 +87,17 @@ final class ConsoleWork implements AutoCloseable {
         .orElse(PoolerState.INITIAL);
   }
 
-  /** Whether this member cannot reach the primary, and no failover will change that. */
-  void noteCutOff(boolean cutOff) {
-    isCutOff = cutOff;
-  }
-
   PoolerResult perform(PoolerAction.Work work) {
     try {
       return switch (work) {
-        case PoolerAction.Route(var primary) -> new PoolerResult.Routed(route(primary));
+        case PoolerAction.Route(var primary) -> {
+          if (primary.isPresent()) {
+            route(primary.get());
+          } else {
+            awaitPrimary();
+          }
+          yield new PoolerResult.Routed(shown.target());
+        }
         case PoolerAction.Evict() -> evict();
         case PoolerAction.Prepare(var hold, var deadline) -> prepare(hold, deadline);
         case PoolerAction.Withdraw() -> forget();
@@ -115,73 +113,136 @@ final class ConsoleWork implements AutoCloseable {
     }
   }
 
-  private Optional<Endpoint> route(Optional<Endpoint> primary) throws IOException {
-    var isUnchanged = primary.equals(routedTo);
-    if (isUnchanged || primary.isEmpty()) {
-      load(primary, isUnchanged);
-    } else {
-      reroute(primary.get());
+  private void awaitPrimary() throws IOException {
+    var _ = readFile();
+    shown = DatabasesFile.loaded(console());
+    undoLeftover();
+    watch(Optional.empty());
+  }
+
+  /**
+   * Clients wait for a new primary, so that is loaded on the last observation, before any check.
+   */
+  private void route(Endpoint primary) throws IOException {
+    var content = write(primary);
+    var open = console();
+    if (isNewLogin) {
+      shown = DatabasesFile.loaded(open);
     }
-    routedTo = primary;
+    var isUrgent = next(content) == Step.REROUTE;
+    if (isUrgent) {
+      content = reroute(content);
+    }
+    undoLeftover();
+    if (!isUrgent || isNewLogin) {
+      check(content);
+    }
+    if (!isUrgent) {
+      watch(Optional.of(primary));
+    }
+  }
+
+  /** Compares all that PgBouncer shows with the files. */
+  private void check(DatabasesFile.Content written) throws IOException {
+    var hadInclude = !isNewLogin && includesLogins();
+    if (isNewLogin) {
+      inspectProcess();
+    }
+    observeSettings();
+    var content = written;
+    if (includesLogins() && !hadInclude && written.logins().text().isEmpty()) {
+      logins.refresh(); // until then PgBouncer has no address rules
+      content = write(written.primary());
+    }
+    shown = DatabasesFile.loaded(console());
+    var reloads =
+        switch (next(content)) {
+          case WAIT -> false;
+          case RELOAD_IF_QUIET -> isQuiet();
+          // The connections to another primary are left to the eviction that follows.
+          case REROUTE, RELOAD -> true;
+        };
+    if (reloads) {
+      hasSharedStatements |= !isIsolatedBy(content);
+      content = reload(content);
+      observeSettings();
+      updateSchedule(content);
+    }
+    // Like RELOAD, it fails the logins to the server that it interrupts.
+    if (hasSharedStatements && isQuiet()) {
+      var _ = console().run("RECONNECT");
+      hasSharedStatements = false;
+    }
+  }
+
+  private void inspectProcess() throws IOException {
+    var open = console();
+    databases.retryRejected();
+    AuthQuery.repair(open);
+    PgBouncerAdvice.of(open.settings())
+        .forEach(it -> LOG.warn("PgBouncer: {}. {}", it.finding(), it.hint()));
+    isNewLogin = false;
+  }
+
+  /** Restores the {@link StatementIsolation} at once, without waiting for a reload. */
+  private void observeSettings() throws IOException {
+    var seen = logins.observe(socket, console(), databases.options());
+    if (!seen.isolation().isIn(seen.config())) {
+      LOG.info(
+          "setting {} in PgBouncer, so that its clients share no prepared statements",
+          seen.isolation().text());
+      hasSharedStatements = true;
+      seen.isolation().set(console());
+    }
+  }
+
+  private boolean includesLogins() {
+    return logins.lastSeen(socket).filter(it -> it.file().includesLogins()).isPresent();
+  }
+
+  private boolean isIsolatedBy(DatabasesFile.Content content) {
+    return logins.lastSeen(socket).map(it -> it.isIsolatedBy(content.logins())).orElse(true);
+  }
+
+  private Observed observed(DatabasesFile.Content content) {
+    return logins
+        .lastSeen(socket)
+        .map(it ->
+            new Observed(shown, it.lacks(content.logins()), DatabasesFile.isOmittedBy(it.file())))
+        .orElse(new Observed(shown, false, false));
+  }
+
+  private void updateSchedule(DatabasesFile.Content content) {
+    schedule = schedule.seeing(content.wanted(), observed(content), HostClock.now());
+  }
+
+  private Step next(DatabasesFile.Content content) {
+    updateSchedule(content);
+    return ReloadRules.next(content.wanted(), observed(content), schedule, HostClock.now());
+  }
+
+  private void undoLeftover() throws IOException {
     if (undo.isLeftOver()) {
       resume();
     }
-    var open = console();
-    if (primary.isPresent() && (isNewLogin || isUnchanged)) { // otherwise clients are waiting
-      observeLogins(primary);
-    }
-    if (isNewLogin && primary.isPresent()) {
-      isNewLogin = false;
-      databases.retryRejected();
-      AuthQuery.repair(open);
-      PgBouncerAdvice.of(open.settings())
-          .forEach(it -> LOG.warn("PgBouncer: {}. {}", it.finding(), it.hint()));
-    }
-    var found = DatabasesFile.loaded(open);
-    if (found.isPartial() && loaded.filter(found::isOf).isPresent() && databases.fallBack()) {
-      load(primary, false);
-      found = DatabasesFile.loaded(open);
-    }
-    // Until the postponed reload, a newer text is not expected to be loaded.
-    if (reloadBy.isEmpty() && primary.isPresent() && found.target().equals(primary)) {
-      isOutdated = loaded.filter(found::isOf).isEmpty();
-    }
-    if (primary.isPresent() && reloadBy.isEmpty()) {
-      repeatFailedReload(found, primary);
-    }
-    if (isUnchanged && undo.isEmpty()) {
-      holds.look(open, HostClock.now());
+  }
+
+  /** Looks for what keeps clients waiting although the route is right. */
+  private void watch(Optional<Endpoint> primary) throws IOException {
+    if (undo.isEmpty()) {
+      holds.look(console(), HostClock.now());
       if (primary.isPresent()) {
         endFutileWaits(primary.get());
       }
     }
-    if (isUnchanged) {
-      clients = Optional.of(open.countClients());
-      probe.look(HostClock.now());
-    }
-    return found.target();
-  }
-
-  /**
-   * The cause of a failure can pass, as a lack of file descriptors does. Otherwise the intervals
-   * grow, because a reload that fails halfway can still renew all server connections.
-   */
-  private void repeatFailedReload(DatabasesFile.Loaded found, Optional<Endpoint> primary) {
-    var now = HostClock.now();
-    if (found.target().isEmpty() || loaded.filter(found::isOf).isPresent()) {
-      repeatAfter = Duration.ZERO;
-    } else if (now.minus(reloadedAt).compareTo(repeatAfter) >= 0) {
-      reloadBy = Optional.of(found.target().equals(primary) ? now.plus(POSTPONED_MAX) : now);
-      repeatAfter =
-          ignoresNewClients()
-              ? Duration.ZERO
-              : Collections.min(List.of(repeatAfter.multipliedBy(2).plusSeconds(1), REPEAT_MAX));
-    }
+    clients = Optional.of(console().countClients());
+    probe.look(HostClock.now());
   }
 
   private void endFutileWaits(Endpoint primary) throws IOException {
+    var config = logins.lastSeen(socket).map(LoginUpkeep.Seen::config).orElse(Map.of());
     var futile =
-        isCutOff
+        isCutOff.getAsBoolean()
             ? evictions().awaitingLogin(primary)
             : refusedLookups.find(console(), config, primary);
     if (!futile.isEmpty()) {
@@ -191,11 +252,6 @@ final class ConsoleWork implements AutoCloseable {
         resume();
       }
     }
-  }
-
-  /** As last seen. */
-  Optional<PoolerReport.Program> program() {
-    return program;
   }
 
   /** As last counted; empty after a failure. */
@@ -215,99 +271,50 @@ final class ConsoleWork implements AutoCloseable {
           "does not accept new connections. If its log says \"Too many open files\", raise"
               + " LimitNOFILE with `systemctl edit pgbouncer`, and restart it.");
     }
-    return isOutdated
+    return schedule.hasFailed(shown)
         ? Optional.of(
             "could not reload its configuration, and would not follow a failover. Correct the error"
                 + " in its log, and reload it.")
         : holds.found();
   }
 
-  private static boolean hasLoaded(Console open, String text) throws IOException {
-    var found = DatabasesFile.loaded(open);
-    return !found.isPartial() && found.isOf(text);
+  /** Creates the files without which PgBouncer does not start. */
+  private String readFile() throws IOException {
+    var user = tools().user();
+    loginFiles.create(user);
+    return file.read(user);
   }
 
   /** It needs no console, so a PgBouncer that is down starts with this primary. */
-  private String write(Optional<Endpoint> primary) throws IOException {
-    var user = tools().user();
-    loginFiles.create(user);
-    var before = file.read(user);
-    var text =
-        primary.isPresent()
-            ? DatabasesFile.text(primary.get(), databases.replacing(before), loginFiles.written())
-            : before;
+  private DatabasesFile.Content write(Endpoint primary) throws IOException {
+    var before = readFile();
+    var content =
+        new DatabasesFile.Content(primary, databases.replacing(before), loginFiles.written());
+    var text = content.text();
     if (!text.equals(before)) {
-      file.write(text, user);
+      file.write(text, tools().user());
     }
-    loaded = loaded.or(() -> Optional.of(before));
-    return text;
+    return content;
   }
 
-  private void load(Optional<Endpoint> primary, boolean canWait) throws IOException {
-    reload(write(primary), primary, canWait);
-  }
-
-  private void reload(String text, Optional<Endpoint> primary, boolean canWait) throws IOException {
-    var open = console();
-    var isKnown = loaded.equals(Optional.of(text));
-    if (!isKnown
-        || reloadBy.isPresent()
-        || (isNewLogin && primary.isPresent() && !hasLoaded(open, text))) {
-      var deadline = reloadBy.orElse(HostClock.now().plus(POSTPONED_MAX));
-      if (canWait && HostClock.now().compareTo(deadline) < 0 && !isQuiet()) {
-        reloadBy = Optional.of(deadline);
-        return;
-      }
-      reloadBy = Optional.empty();
-      var error = open.ask("RELOAD").error();
-      if (!isKnown || isNewLogin) {
-        error.ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
-      }
-      reloadedAt = HostClock.now();
-      loaded = Optional.of(text);
-      if (!isolation.isIn(includesLogins ? loginFiles.written().values() : Map.of())) {
-        isolation.set(open);
-        hasSharedStatements |= canWait; // another primary has only new connections
-      }
+  /** Returns what is in the file afterward: the previous entries, if PgBouncer rejects these. */
+  private DatabasesFile.Content reload(DatabasesFile.Content content) throws IOException {
+    var error = console().ask("RELOAD").error();
+    if (schedule.attempts() == 0) {
+      error.ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
     }
-  }
-
-  /**
-   * A PgBouncer that has started, or whose file has gained the include, may lack the login
-   * settings. Without the include, each reload also ends the {@link StatementIsolation}.
-   */
-  private void observeLogins(Optional<Endpoint> primary) throws IOException {
-    var seen = logins.observe(socket, console(), databases.options());
-    var isNew = isNewLogin || !includesLogins;
-    includesLogins = seen.file().includesLogins();
-    isolation = seen.isolation();
-    config = seen.config();
-    program =
-        Optional.of(
-            new PoolerReport.Program(
-                console().version(), StatementIsolation.keepsStatements(seen.config())));
-    if (!isolation.isIn(seen.config())) {
-      LOG.info(
-          "setting {} in PgBouncer, so that its clients share no prepared statements",
-          isolation.text());
-      isolation.set(console());
-      hasSharedStatements = true;
+    reloadedAt = HostClock.now();
+    if (!isIsolatedBy(content)) {
+      logins.lastSeen(socket).orElseThrow().isolation().set(console());
     }
-    if (isNew && includesLogins) {
-      if (loginFiles.written().text().isEmpty()) {
-        logins.refresh();
-      }
-      if (!loginFiles.written().notLoaded(seen.config()).isEmpty()) {
-        loaded = Optional.of("");
-        load(primary, true);
-        var _ = logins.observe(socket, console(), databases.options());
-      }
+    shown = DatabasesFile.loaded(console());
+    schedule = schedule.reloaded(ignoresNewClients(), reloadedAt);
+    if (shown.rejects(content.wanted()) && databases.fallBack()) {
+      var previous = write(content.primary());
+      updateSchedule(previous);
+      return reload(previous);
     }
-    // Like RELOAD, it fails the logins to the server that it interrupts.
-    if (hasSharedStatements && isQuiet()) {
-      var _ = console().run("RECONNECT");
-      hasSharedStatements = false;
-    }
+    return content;
   }
 
   private int countLogins() throws IOException {
@@ -319,26 +326,23 @@ final class ConsoleWork implements AutoCloseable {
     return !Console.await(PoolerRules.QUIET, () -> countLogins() > 0);
   }
 
-  private void reroute(Endpoint primary) throws IOException {
-    var text = write(Optional.of(primary));
-    var isHeld = !undo.isEmpty();
+  private DatabasesFile.Content reroute(DatabasesFile.Content content) throws IOException {
+    if (!undo.isEmpty()) {
+      return reload(content); // it is paused
+    }
     try {
-      if (!isHeld) {
-        evictBeforeReload(primary, text);
-      }
-      reload(text, Optional.of(primary), false);
+      evictBeforeReload(content);
+      return reload(content);
     } finally {
-      if (!isHeld) {
-        resume();
-      }
+      resume();
     }
   }
 
   /** No failure of it may keep PgBouncer on the previous primary. */
-  private void evictBeforeReload(Endpoint primary, String text) throws IOException {
+  private void evictBeforeReload(DatabasesFile.Content content) throws IOException {
     var evictions = evictions();
     try {
-      evictions.beforeReload(primary, text, loginFiles);
+      evictions.beforeReload(content, loginFiles);
     } catch (IOException e) {
       LOG.warn("could not close PgBouncer's connections before the reload: {}", e.getMessage());
       close();

@@ -5,6 +5,8 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.sql.LookupFunction;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.pooler.ReloadRules.Loaded;
+import dev.matriarch.protocol.pooler.ReloadRules.Wanted;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,14 +50,43 @@ public record DatabasesFile(Path path) {
               + " connect_query='(?:[^']|'')*+' ?(.*)$");
 
   /**
-   * What PgBouncer has loaded.
-   *
-   * @param target empty unless it has loaded a whole file
-   * @param checksum of the last file that it began to load
+   * All that the file depends on. It changes with the login settings: an entry made from {@code *}
+   * adopts another {@code auth_user} only if its line changes.
    */
-  record Loaded(Optional<Endpoint> target, String checksum, boolean isPartial) {
-    boolean isOf(String text) {
-      return text.endsWith("dbname=%s\n".formatted(checksum));
+  record Content(Endpoint primary, SortedMap<String, String> databases, LoginFiles.Written logins) {
+    String text() {
+      var marker = " = host=/nonexistent dbname=%s\n".formatted(wanted().checksum());
+      return HEAD + BEGIN + marker + body() + END + marker;
+    }
+
+    Wanted wanted() {
+      return new Wanted(primary, "%08x".formatted(body().hashCode()));
+    }
+
+    private String body() {
+      var onConnect =
+          REFUSE_STANDBY
+              + logins.caller().map(it -> "; " + LookupFunction.awaitedBy(it)).orElse("");
+      var entries = new TreeMap<>(databases);
+      entries.putIfAbsent(PROBE, databases.getOrDefault("*", NOT_POOLED));
+      var text = new StringBuilder();
+      if (!logins.text().isEmpty()) {
+        text.append("; Checksum of the login settings: %08x\n".formatted(logins.text().hashCode()));
+      }
+      entries.forEach((name, options) ->
+          text.append(
+              "%s = host='%s' port=%d connect_query='%s' %s"
+                      .formatted(
+                          // PgBouncer 1.18 and 1.24 reject quoted names.
+                          name.matches("[\\w.-]+|[*]") ? name : quoted(name),
+                          // The address comes from another member.
+                          primary.host().replaceAll("[\\p{Cntrl}']", ""),
+                          primary.port(),
+                          onConnect.replace("'", "''"),
+                          options)
+                      .strip()
+                  + "\n"));
+      return text.toString();
     }
   }
 
@@ -75,11 +106,14 @@ public record DatabasesFile(Path path) {
         .forEach(it -> rows.put(it.getOrDefault("name", ""), it));
     var checksum = rows.getOrDefault(BEGIN, Map.of()).getOrDefault("database", "");
     var isWhole = checksum.equals(rows.getOrDefault(END, Map.of()).getOrDefault("database", ""));
-    return new Loaded(
-        targetOf(rows.getOrDefault(PROBE, Map.of())).filter(_ -> isWhole), checksum, !isWhole);
+    return new Loaded(targetOf(rows.getOrDefault(PROBE, Map.of())).filter(_ -> isWhole), checksum);
   }
 
-  /** The options of each database in the result of {@link #text}. */
+  static boolean isOmittedBy(OperatorFile own) {
+    return !own.isUnread() && !own.databases().contains(BEGIN);
+  }
+
+  /** The options of each database in a {@link Content#text}. */
   static SortedMap<String, String> entries(String text) {
     var entries = new TreeMap<String, String>();
     ENTRY
@@ -97,37 +131,6 @@ public record DatabasesFile(Path path) {
     return Optional.of(database)
         .filter(it -> !it.getOrDefault("host", "").isBlank())
         .map(it -> Endpoint.parse(it.get("host") + ":" + it.get("port")));
-  }
-
-  /**
-   * It changes with the login settings. An entry made from {@code *} adopts another {@code
-   * auth_user} only if its line changes.
-   */
-  static String text(
-      Endpoint primary, SortedMap<String, String> databases, LoginFiles.Written logins) {
-    var onConnect =
-        REFUSE_STANDBY + logins.caller().map(it -> "; " + LookupFunction.awaitedBy(it)).orElse("");
-    var entries = new TreeMap<>(databases);
-    entries.putIfAbsent(PROBE, databases.getOrDefault("*", NOT_POOLED));
-    var text = new StringBuilder();
-    if (!logins.text().isEmpty()) {
-      text.append("; Checksum of the login settings: %08x\n".formatted(logins.text().hashCode()));
-    }
-    entries.forEach((name, options) ->
-        text.append(
-            "%s = host='%s' port=%d connect_query='%s' %s"
-                    .formatted(
-                        // PgBouncer 1.18 and 1.24 reject quoted names.
-                        name.matches("[\\w.-]+|[*]") ? name : quoted(name),
-                        // The address comes from another member.
-                        primary.host().replaceAll("[\\p{Cntrl}']", ""),
-                        primary.port(),
-                        onConnect.replace("'", "''"),
-                        options)
-                    .strip()
-                + "\n"));
-    var marker = " = host=/nonexistent dbname=%08x\n".formatted(text.toString().hashCode());
-    return HEAD + BEGIN + marker + text + END + marker;
   }
 
   /**

@@ -60,7 +60,9 @@ public record DatabasesTrial(PostgresHost host) {
   private Optional<String> error(String program, OsUser user, SortedMap<String, String> databases)
       throws IOException {
     var text =
-        DatabasesFile.text(host.settings().connectAddress(), databases, new LoginFiles.Written(""))
+        new DatabasesFile.Content(
+                    host.settings().connectAddress(), databases, new LoginFiles.Written(""))
+                .text()
             + "[pgbouncer]\nlisten_addr =\nunix_socket_dir =\n";
     try (var file = SecretFile.of(host.agentDir(), text, user.switchTo())) {
       var argv =

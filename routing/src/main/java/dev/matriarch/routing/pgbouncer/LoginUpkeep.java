@@ -56,7 +56,29 @@ public final class LoginUpkeep {
   }
 
   /** What is known of one PgBouncer process. */
-  record Seen(Map<String, String> config, OperatorFile file, StatementIsolation isolation) {}
+  record Seen(
+      String version, Map<String, String> config, OperatorFile file, StatementIsolation isolation) {
+    PoolerReport.Program program() {
+      return new PoolerReport.Program(version, StatementIsolation.keepsStatements(config));
+    }
+
+    /** Whether a reload would give it the login settings, or a repaired {@code auth_query}. */
+    boolean lacks(LoginFiles.Written written) {
+      // The operator's file may override a setting, and so may the agent on the console.
+      var lacksLogins =
+          written.notLoaded(config).stream()
+              .anyMatch(it -> file.get(it).isEmpty() && !isolation.required().containsKey(it));
+      var lacksRepair =
+          new AuthQuery(config.getOrDefault("auth_query", "")).isUnsafe()
+              && new AuthQuery(file.get("auth_query")).isRepaired();
+      return (file.includesLogins() && lacksLogins) || lacksRepair;
+    }
+
+    /** Otherwise the isolation is set on the console, and each reload ends it. */
+    boolean isIsolatedBy(LoginFiles.Written written) {
+      return isolation.isIn(file.includesLogins() ? written.values() : Map.of());
+    }
+  }
 
   private final PostgresHost host;
   private final Problems problems;
@@ -77,9 +99,15 @@ public final class LoginUpkeep {
       throws IOException {
     var config = console.settings();
     var file = OperatorFile.read(config.getOrDefault("conffile", ""), LoginFiles.of(host.agent()));
-    var found = new Seen(config, file, StatementIsolation.of(console, file, databaseOptions));
+    var found =
+        new Seen(
+            console.version(), config, file, StatementIsolation.of(console, file, databaseOptions));
     seen.put(socket, found);
     return found;
+  }
+
+  Optional<Seen> lastSeen(Path socket) {
+    return Optional.ofNullable(seen.get(socket));
   }
 
   boolean usesLookupRole() {
@@ -98,7 +126,7 @@ public final class LoginUpkeep {
 
   /** An entry of {@code [databases]} can name the lookup role if {@code auth_user} does not. */
   public Optional<PoolerReport.Logins> report(Path socket, Collection<String> databaseOptions) {
-    return Optional.ofNullable(seen.get(socket))
+    return lastSeen(socket)
         .map(it ->
             new PoolerReport.Logins(
                 it.file().includesLogins(),

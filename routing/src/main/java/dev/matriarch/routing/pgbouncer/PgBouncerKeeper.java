@@ -196,7 +196,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
         new HoldFile(
             home.controlDir().resolve("pgbouncer-hold" + holdSuffix(index, socket)),
             home.program().toAbsolutePath().resolveSibling("resume-pgbouncer"));
-    try (var console = new ConsoleWork(host, socket, holdFile, logins, databases)) {
+    try (var console = new ConsoleWork(host, socket, holdFile, logins, databases, () -> isCutOff)) {
       var state = console.initialState();
       var reported = state.report();
       report(index, reported);
@@ -205,7 +205,6 @@ public final class PgBouncerKeeper implements AutoCloseable {
           case PoolerAction.Wait(var until) ->
               LockSupport.parkNanos(until.minus(HostClock.now()).toNanos());
           case PoolerAction.Work work -> {
-            console.noteCutOff(isCutOff);
             var result = console.perform(work);
             var before = state;
             state = PoolerRules.after(state, work, result, HostClock.now());
@@ -214,7 +213,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
                 state
                     .report()
                     .with(logins.report(socket, settings.databases().values()))
-                    .withProgram(console.program());
+                    .withProgram(logins.lastSeen(socket).map(LoginUpkeep.Seen::program));
             if (latest.filter(NodeState::isInMaintenance).isPresent()) {
               report = report.withClients(console.clients());
             }

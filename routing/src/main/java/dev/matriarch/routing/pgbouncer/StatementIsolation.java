@@ -17,8 +17,6 @@ import java.util.stream.Stream;
  * @param required what PgBouncer needs in addition to the operator's file and its own defaults
  */
 public record StatementIsolation(SortedMap<String, String> required) {
-  static final StatementIsolation NONE = new StatementIsolation(new TreeMap<>());
-
   /**
    * From 1.21 on, PgBouncer can track each client's statements. From 1.24 on it does by default.
    */

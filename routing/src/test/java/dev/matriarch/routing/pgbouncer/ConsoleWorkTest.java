@@ -28,16 +28,19 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real PgBouncer in front of a real server. */
@@ -84,7 +87,8 @@ class ConsoleWorkTest {
         socket,
         new HoldFile(host.root().resolve("hold"), Path.of("/bin/true")),
         new LoginUpkeep(host.postgres, new Problems(), Optional::empty),
-        databases);
+        databases,
+        () -> false);
   }
 
   private ConsoleWork work(Map<String, String> databases, Problems problems) {
@@ -125,12 +129,13 @@ class ConsoleWorkTest {
 
     var databases = DatabasesFile.of(host.agent);
     databases.write(
-        DatabasesFile.text(
-            new Endpoint("127.0.0.1", server.port),
-            host.agent.pgBouncer().databases(),
-            new LoginFiles.Written("")),
+        new DatabasesFile.Content(
+                new Endpoint("127.0.0.1", server.port),
+                host.agent.pgBouncer().databases(),
+                new LoginFiles.Written(""))
+            .text(),
         server.user);
-    Files.writeString(host.root().resolve("users"), "\"postgres\" \"\"\n");
+    Files.writeString(host.root().resolve("users"), "\"postgres\" \"\"\n\"pgbouncer\" \"\"\n");
     var file =
         Files.writeString(
             host.root().resolve("own.ini"),
@@ -332,6 +337,95 @@ class ConsoleWorkTest {
         });
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "1.18, WRITE, false",
+    "1.18, WRITE, true",
+    "1.18, RELOAD, false",
+    "1.18, RELOAD, true",
+    "1.18, COMMAND, false",
+    "1.18, ANSWER, true",
+    "1.24, RELOAD, false",
+    "newest, RELOAD, true",
+    "newest, ANSWER, false"
+  })
+  void itConvergesWhicheverStepFails(String version, FailingAgent.Fault fault, boolean dies)
+      throws Exception {
+    var logins = LoginFiles.of(host.agent);
+    logins.create(server.user);
+    start(version, "auth_type = trust\nadmin_users = pgbouncer\n%include " + logins.settings());
+    var console = console();
+    var first = new Endpoint("127.0.0.1", server.port);
+    var second = host.endpoint();
+    var agent = closedLater(new FailingAgent(host, socket, fault, dies));
+
+    agent.failEachStep(arm -> {
+      Files.writeString(logins.settings(), "");
+      var _ = console.run("RELOAD");
+      agent.restart();
+      arm.run();
+      agent.follow(first);
+      assertConverged(console, agent, first);
+    });
+    agent.failEachStep(arm -> {
+      agent.follow(first);
+      var client = inTransaction("postgres");
+      arm.run();
+      agent.follow(second);
+      assertConverged(console, agent, second);
+      assertThat(client.isValid(0)).as("after a failure of %s", agent.failed()).isFalse();
+    });
+    var primaries = new ArrayDeque<>(List.of(second, first));
+    agent.failEachStep(arm -> {
+      arm.run();
+      agent.pause(primaries.getFirst());
+      primaries.add(primaries.remove());
+      agent.follow(primaries.getFirst());
+      assertConverged(console, agent, primaries.getFirst());
+    });
+  }
+
+  private void assertConverged(Console console, FailingAgent agent, Endpoint primary)
+      throws IOException {
+    var logins = LoginFiles.of(host.agent).written();
+    var wanted = new DatabasesFile.Content(primary, host.agent.pgBouncer().databases(), logins);
+    var holds = new OperatorHolds();
+    holds.look(console, Duration.ZERO);
+    assertThat(console.settings())
+        .as("after a failure of %s", agent.failed())
+        .containsAllEntriesOf(logins.values())
+        .containsEntry("tcp_keepidle", "5")
+        .containsEntry("default_pool_size", "20")
+        .containsEntry("client_login_timeout", "0")
+        .satisfies(
+            _ ->
+                assertThat(DatabasesFile.loaded(console).checksum())
+                    .isEqualTo(wanted.wanted().checksum()),
+            _ -> assertThat(DatabasesFile.loadedTarget(console)).contains(primary),
+            _ -> assertThat(holds.found()).isEmpty(),
+            _ -> assertThat(host.root().resolve("hold")).doesNotExist());
+  }
+
+  /** Before 1.24 each reload renews all connections with TLS. */
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24", "newest"})
+  void neitherACheckNorANewAgentReloadsWhatIsLoaded(String version) throws Exception {
+    UnaryOperator<String> overriding =
+        it -> it.replaceFirst("%include.*logins.ini", "$0\nauth_type = md5");
+    try (var pooled =
+        new PooledServer(version, List.of("host all all 127.0.0.1/32 scram-sha-256"), overriding)) {
+      pooled.apply(PooledServer.secure());
+      var reloads = pooled.log().split("RELOAD command", -1).length;
+
+      pooled.round();
+      try (var next = work(pooled.host, pooled.socket)) {
+        assertRoutes(next, Optional.of(pooled.host.endpoint()));
+      }
+
+      assertThat(pooled.log().split("RELOAD command", -1)).hasSize(reloads).hasSizeGreaterThan(1);
+    }
+  }
+
   private Console console() throws IOException {
     var tools = host.postgres.resources().tools().found().orElseThrow();
     return closedLater(new Console(Console.command(tools, socket)));
@@ -487,8 +581,9 @@ class ConsoleWorkTest {
     // The connection then has another address than the target, as after a change in DNS.
     var file = DatabasesFile.of(host.agent);
     file.write(
-        DatabasesFile.text(
-            host.endpoint(), host.agent.pgBouncer().databases(), new LoginFiles.Written("")),
+        new DatabasesFile.Content(
+                host.endpoint(), host.agent.pgBouncer().databases(), new LoginFiles.Written(""))
+            .text(),
         server.user);
     onConsole("RELOAD");
 

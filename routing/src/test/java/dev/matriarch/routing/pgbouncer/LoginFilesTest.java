@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -56,7 +57,7 @@ class LoginFilesTest {
             dynamic,
             true,
             new OperatorFile(Map.of(), true, false, Set.of()),
-            StatementIsolation.NONE,
+            new StatementIsolation(new TreeMap<>()),
             Optional.empty(),
             found.tools().user());
     return files.written();

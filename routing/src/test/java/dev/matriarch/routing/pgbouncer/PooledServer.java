@@ -48,6 +48,7 @@ public final class PooledServer implements AutoCloseable {
   public final TestHost host;
   public final LoginUpkeep logins;
   final ConsoleWork work;
+  volatile boolean isCutOff;
 
   private final LookupUpkeep upkeep = new LookupUpkeep();
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
@@ -110,7 +111,8 @@ public final class PooledServer implements AutoCloseable {
                 () -> {
                   var named = EffectiveRouting.of(agent, dynamic).pgBouncer().databases();
                   return budget().map(it -> it.applyTo(named)).orElse(named);
-                }));
+                }),
+            () -> isCutOff);
     var _ = work.perform(new PoolerAction.Route(Optional.empty()));
     Files.writeString(
         root.resolve("userlist.txt"), "\"look'up\" \"secret\"\n\"monitor\" \"secret\"\n");

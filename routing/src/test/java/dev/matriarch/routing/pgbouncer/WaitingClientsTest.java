@@ -322,7 +322,7 @@ class WaitingClientsTest {
       server.round();
 
       assertThat(server.work.clients()).contains(2);
-      var program = server.work.program().orElseThrow();
+      var program = server.logins.lastSeen(server.socket).orElseThrow().program();
       assertThat(program.version()).matches("1\\.\\d\\d\\.\\d+").isEqualTo(console.version());
       assertThat(program.preparedStatements()).isEqualTo(program.version().compareTo("1.22") > 0);
     }

@@ -78,7 +78,7 @@ record ClientDrill(World<?> world, Clients clients) {
   private boolean reachesPrimary(PgBouncer pooler) {
     return primary()
         .map(it -> it.address)
-        .filter(it -> pooler.target.equals(Optional.of(it)))
+        .filter(it -> pooler.loaded.target().equals(Optional.of(it)))
         .isPresent();
   }
 
@@ -91,7 +91,8 @@ record ClientDrill(World<?> world, Clients clients) {
   private boolean isSettled() {
     return primary().filter(it -> clients.canReach(it) && knowsAllOpen(it)).isPresent()
         && clients.poolers.values().stream()
-            .allMatch(it -> !it.isPaused() && it.note.isEmpty() && reachesPrimary(it));
+            .allMatch(it ->
+                !it.isPaused() && it.note.isEmpty() && it.hasLoadedFile() && reachesPrimary(it));
   }
 
   private boolean knowsAllOpen(Host leader) {

@@ -2,6 +2,8 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerRules;
+import dev.matriarch.protocol.pooler.ReloadRules.Loaded;
+import dev.matriarch.protocol.pooler.ReloadRules.Wanted;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.ClientMark;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -9,13 +11,18 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** The PgBouncer of one host, with the agent's hold file and script. All outlive the agent. */
+/** The PgBouncer of one host, with the agent's files and script. All outlive the agent. */
 final class PgBouncer {
 
   /** The hold file. */
   record Note(long hold, Duration deadline) {}
 
-  Optional<Endpoint> target = Optional.empty();
+  Optional<Wanted> file = Optional.empty();
+  Loaded loaded = Loaded.NOTHING;
+
+  /** Counts the changes of the databases and login settings. */
+  int revision;
+
   Optional<Note> note = Optional.empty();
 
   /** Whether the agent believes that it has a pause to end. */
@@ -95,7 +102,20 @@ final class PgBouncer {
     note = Optional.empty();
   }
 
+  void write(Endpoint primary) {
+    file = Optional.of(new Wanted(primary, primary.format() + " " + revision));
+  }
+
+  void reload() {
+    file.ifPresent(it -> loaded = new Loaded(Optional.of(it.primary()), it.checksum()));
+  }
+
+  boolean hasLoadedFile() {
+    return file.map(Wanted::checksum).equals(Optional.of(loaded.checksum()));
+  }
+
   void restart() {
+    reload();
     pausedByAgent = false;
     pausedByOperator = false;
     busyUntilUs = 0;

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.pooler.PoolerGoal;
 import dev.matriarch.protocol.pooler.PoolerResult;
 import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.pooler.PoolerState;
+import dev.matriarch.protocol.pooler.ReloadRules;
 import dev.matriarch.protocol.status.pooler.PoolerReport;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.mark.ClientMark;
@@ -15,7 +16,10 @@ import dev.matriarch.simulator.mutation.Mutation;
 import java.util.List;
 import java.util.Optional;
 
-/** Runs an agent's {@link PoolerRules}. The agent may die or freeze after any action. */
+/**
+ * Runs an agent's {@link PoolerRules} and {@link ReloadRules}. The agent may die or freeze after
+ * any action.
+ */
 final class PoolerLoop {
   private final Host host;
   private final World<?> world;
@@ -24,6 +28,7 @@ final class PoolerLoop {
   private final PgBouncer pooler;
   private PoolerState state;
   private PoolerGoal goal = PoolerGoal.NONE;
+  private ReloadRules.Schedule schedule = ReloadRules.Schedule.NONE;
   private long turn;
   private boolean isWorking;
 
@@ -124,16 +129,19 @@ final class PoolerLoop {
 
   private PoolerResult perform(PoolerAction.Work work) {
     var phase = state.pause().phase();
+    if (work instanceof PoolerAction.Route(var primary)) {
+      pooler.revision += isFault(0.02) ? 1 : 0;
+      primary.ifPresent(pooler::write);
+    }
     // A PAUSE that fails may have been sent. KILL is not modeled.
-    if (world.injectsFaults
-        && dice.hits(0.01)
+    if (isFault(0.01)
         && !(work instanceof PoolerAction.Evict || work instanceof PoolerAction.Withdraw)) {
       return new PoolerResult.Failed("the console does not answer");
     }
     switch (work) {
       case PoolerAction.Route(var primary) -> {
-        pooler.target = primary.or(() -> pooler.target);
-        return new PoolerResult.Routed(pooler.target);
+        primary.flatMap(_ -> pooler.file).ifPresent(this::reloadIfDue);
+        return new PoolerResult.Routed(pooler.loaded.target());
       }
       case PoolerAction.CountLogins() -> {
         return new PoolerResult.Logins(dice.hits(0.02) ? 1 : 0);
@@ -159,5 +167,27 @@ final class PoolerLoop {
       case PoolerAction.Evict() -> {}
     }
     return new PoolerResult.Done();
+  }
+
+  /** A reload that fails reports no error. */
+  private void reloadIfDue(ReloadRules.Wanted wanted) {
+    var observed = new ReloadRules.Observed(pooler.loaded, false, false);
+    schedule = schedule.seeing(wanted, observed, host.now());
+    var reloads =
+        switch (ReloadRules.next(wanted, observed, schedule, host.now())) {
+          case WAIT -> false;
+          case RELOAD_IF_QUIET -> dice.hits(0.3);
+          case REROUTE, RELOAD -> true;
+        };
+    if (reloads) {
+      schedule = schedule.reloaded(false, host.now());
+      if (!isFault(0.1)) {
+        pooler.reload();
+      }
+    }
+  }
+
+  private boolean isFault(double probability) {
+    return world.injectsFaults && dice.hits(probability);
   }
 }

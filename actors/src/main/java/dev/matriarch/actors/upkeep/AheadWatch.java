@@ -34,9 +34,6 @@ public final class AheadWatch {
   private final NodeInbox inbox;
   private final RepeatedCheck checks;
 
-  /** Outlasts a suspicion, which under load comes and goes on a standby fed by the archive. */
-  private Duration dueAt = Duration.ZERO;
-
   public AheadWatch(PostgresHost host, NodeInbox inbox, Problems problems) {
     this.host = host;
     this.inbox = inbox;
@@ -49,10 +46,9 @@ public final class AheadWatch {
     var leader = replayed.flatMap(it -> Upstream.of(node, it.leader()));
     var postmaster = node.postgres().postmaster().map(ProcessId::of);
     if (leader.isEmpty() || postmaster.isEmpty()) {
-      checks.suspend(dueAt);
+      checks.suspend(); // under load, a suspicion comes and goes on a standby fed by the archive
       return;
     }
-    dueAt = now.compareTo(dueAt) < 0 ? dueAt : now.plus(EVERY);
     checks.run(
         now,
         () -> {

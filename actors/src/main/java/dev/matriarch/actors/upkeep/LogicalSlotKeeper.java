@@ -116,12 +116,17 @@ final class LogicalSlotKeeper {
     }
     var change = prepared;
     prepared = Optional.empty();
-    if (change.isEmpty() && (working || now.compareTo(nextAt) < 0)) {
-      return;
+    var isDue = !working && now.compareTo(nextAt) >= 0;
+    var isAvailable = node.postgres().status().isPresent() && node.work().isIdle();
+    if (isAvailable && (isDue || change.isPresent())) {
+      plan(node, change, now);
     }
-    if (node.postgres().status().isEmpty() || !node.work().isIdle()) {
-      return;
-    }
+  }
+
+  /**
+   * @param change what the last work has prepared for a restart
+   */
+  private void plan(NodeState node, Optional<SlotFiles.Change> change, Duration now) {
     var view = StandbyProvisions.slotView(node);
     seen = CreatedSlots.seen(view, seen);
     var plan = LogicalPlan.of(view, copies());
@@ -133,24 +138,23 @@ final class LogicalSlotKeeper {
     obstacles = obstacles(plan, node.self(), objection);
     if (!plan.needsRestart()) {
       restartNeededSince = Optional.empty();
-      if (stagedAt.isPresent()
-          && view.streams()
-          && view.leader().flatMap(MemberStatus::slots).isPresent()) {
+      var knowsLeadersSlots =
+          view.streams() && view.leader().flatMap(MemberStatus::slots).isPresent();
+      if (stagedAt.isPresent() && knowsLeadersSlots) {
         unstage();
       }
-    } else if (change.isPresent() && restartNeededSince.isPresent()) {
+    } else if (restartNeededSince.isEmpty()) {
+      restartNeededSince = Optional.of(now);
+    } else if (change.isPresent()) {
       stage(change.get(), now);
       if (objection.isEmpty() && isRestartDue(node, now)) {
         restart(change.get(), now);
       }
       return;
-    } else if (restartNeededSince.isEmpty()) {
-      restartNeededSince = Optional.of(now);
     }
     nextAt = now.plus(EVERY);
-    var prepares =
-        (objection.isEmpty() && isRestartDue(node, now))
-            || (plan.needsRestart() && !isStaged(plan, now));
+    var restarts = objection.isEmpty() && isRestartDue(node, now);
+    var prepares = restarts || (plan.needsRestart() && !isStaged(plan, now));
     if (plan.steps().isEmpty() && !prepares) {
       report(List.of());
     } else if (view.place() != SlotView.Place.PRIMARY

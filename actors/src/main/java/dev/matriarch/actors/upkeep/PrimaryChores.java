@@ -26,7 +26,6 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -59,9 +58,6 @@ public final class PrimaryChores {
 
     /** The members' slots were updated as far as possible. */
     record SlotsDone() implements Report {}
-
-    /** The names of the members' slots were saved; empty if that failed. */
-    record SlotsNoted(Optional<Set<String>> names) implements Report {}
 
     record RolesDone(int timeline, boolean done) implements Report {}
   }
@@ -97,11 +93,7 @@ public final class PrimaryChores {
     this.problems = problems;
     this.reports = reports;
     lookupRole = new LookupRoleWatch(host, problems);
-    notes =
-        new SlotNotes(
-            host.resources().guardian().controlDir(),
-            problems,
-            names -> reports.accept(new Report.SlotsNoted(names)));
+    notes = new SlotNotes(host.resources().guardian().controlDir(), problems);
     slots =
         new SlotKeeper(notes.names(), now, problems, it -> LOG.warn("replication slots: {}", it));
     retention = new RetentionKeeper(host, problems);
@@ -140,7 +132,6 @@ public final class PrimaryChores {
         nextCheckpointAt = done ? Duration.ZERO : nextCheckpointAt;
       }
       case Report.SlotsDone() -> slots.done();
-      case Report.SlotsNoted(var names) -> notes.done(names);
       case Report.RolesDone(var timeline, var done) -> {
         makingRoles = false;
         hasTriedRoles = true;

@@ -73,17 +73,11 @@ public final class RehearsalWatch {
     var standbys = otherStandbys(node);
     var isNewStandby = known.addAll(standbys.values());
     var current = List.<Object>of(host.agent(), node.dynamic());
-    if (node.work().busy().filter(RehearsalWatch::disturbs).isPresent()
-        || !current.equals(settings)
-        || isNewStandby) {
+    var isDisturbed = node.work().busy().filter(RehearsalWatch::disturbs).isPresent();
+    if (isDisturbed || isNewStandby || !current.equals(settings)) {
       settings = current;
       repeat(AFTER_CHANGE, now);
-    } else if (running.isEmpty()
-        && schedule.isDue(now)
-        && isStandby(instance)
-        && !node.isSwitchingOver()
-        && node.reported().state() != PgState.STARTING
-        && !node.isForeign(instance)) {
+    } else if (running.isEmpty() && schedule.isDue(now) && canRehearse(node, instance)) {
       start(node, standbys, now);
     }
     var status = schedule.status(now);
@@ -120,6 +114,13 @@ public final class RehearsalWatch {
       case CONFIGURE -> AFTER_CHANGE;
       default -> Duration.ZERO;
     };
+  }
+
+  private static boolean canRehearse(NodeState node, Instance instance) {
+    return isStandby(instance)
+        && !node.isSwitchingOver()
+        && node.reported().state() != PgState.STARTING
+        && !node.isForeign(instance);
   }
 
   /** Also one that does not answer the agent: the rehearsal finds out why. */

@@ -97,10 +97,14 @@ public final class SlotKeeper {
   }
 
   /** A new primary plans at once, because the standbys need their slots to start streaming. */
-  private Optional<SlotPlan> plan(NodeState node, Optional<Integer> usedOn, Duration now) {
+  private boolean isDue(NodeState node, Optional<Integer> usedOn, Duration now) {
+    var isNewTimeline = !madeOn.equals(usedOn);
     var hasReturned = expiry.abandoned().stream().anyMatch(it -> node.members().of(it).isPresent());
-    if (making
-        || (madeOn.equals(usedOn) && !hasReturned && now.minus(plannedAt).compareTo(EVERY) < 0)) {
+    return isNewTimeline || hasReturned || now.minus(plannedAt).compareTo(EVERY) >= 0;
+  }
+
+  private Optional<SlotPlan> plan(NodeState node, Optional<Integer> usedOn, Duration now) {
+    if (making || !isDue(node, usedOn, now)) {
       return Optional.empty();
     }
     plannedAt = now;

@@ -1,15 +1,15 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.file.MemberSlotsFile;
-import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.slot.ArchiveRetention;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,25 +23,15 @@ final class SlotNotes {
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   private final MemberSlotsFile file;
-  private final Problems problems;
-  private final Consumer<Optional<Set<String>>> written;
+  private final RepeatedCheck writes;
 
   /** The content of the file, if known. */
-  private Optional<Set<String>> noted;
+  private volatile Optional<Set<String>> noted;
 
-  private Duration begunAt = Duration.ZERO;
-  private boolean writing;
-
-  /**
-   * Reads the names that the previous agent has saved.
-   *
-   * @param written receives the result of each write on another thread, and has to pass it to
-   *     {@link #done}
-   */
-  SlotNotes(Path controlDir, Problems problems, Consumer<Optional<Set<String>>> written) {
-    this.file = new MemberSlotsFile(controlDir);
-    this.written = written;
-    this.problems = problems;
+  /** Reads the names that the previous agent has saved. */
+  SlotNotes(Path controlDir, Problems problems) {
+    file = new MemberSlotsFile(controlDir);
+    writes = new RepeatedCheck("save the list of the members' replication slots", EVERY, problems);
     noted =
         switch (file.read()) {
           case MemberSlotsFile.Reading.Noted(var names) -> Optional.of(names);
@@ -65,27 +55,20 @@ final class SlotNotes {
   /** Saves the names in the background, if they have changed. */
   void look(Set<String> slots, Duration now) {
     var names = new TreeSet<>(slots);
-    if (writing || noted.equals(Optional.of(names)) || now.minus(begunAt).compareTo(EVERY) < 0) {
-      return;
+    if (noted.equals(Optional.of(names))) {
+      writes.suspend();
+    } else {
+      writes.run(now, () -> save(names));
     }
-
-    writing = true;
-    begunAt = now;
-    BlockingWork.start(
-        "slot-names",
-        () -> {
-          file.note(names);
-          return Optional.<Set<String>>of(names);
-        },
-        written,
-        e -> {
-          problems.retrying("save the list of the members' replication slots", e.toString());
-          written.accept(Optional.empty());
-        });
   }
 
-  void done(Optional<Set<String>> names) {
-    writing = false;
-    noted = names;
+  private void save(Set<String> names) throws IOException {
+    try {
+      file.note(names);
+      noted = Optional.of(names);
+    } catch (IOException e) {
+      noted = Optional.empty();
+      throw e;
+    }
   }
 }

@@ -86,11 +86,13 @@ final class ArchiverWatch {
         failure = Optional.empty();
         recovered.run();
       }
-    } else if (before.isPresent()
-        && failure.isEmpty()
-        && (now - before.get().since() >= STALLED_AFTER.toSeconds() || isFailing())) {
+    } else if (failure.isEmpty() && before.isPresent() && isStuck(before.get(), now)) {
       failure = before;
     }
+  }
+
+  private boolean isStuck(ArchiverFailure file, long now) throws SQLException {
+    return now - file.since() >= STALLED_AFTER.toSeconds() || isFailing();
   }
 
   private boolean isFailing() throws SQLException {

@@ -100,10 +100,12 @@ public final class Backups {
     }
     if (job.filter(BackupJob::isRunning).isPresent()) {
       jobSeenAt = now;
-    } else if (now.minus(jobSeenAt).compareTo(FirstBackup.pause(attempts)) >= 0
-        && settings.repository().equals(repository.subject().configured())
-        && !node.isLeftToOperator()
-        && node.replacement().procedure().isEmpty()) {
+      return;
+    }
+    var isDue = now.minus(jobSeenAt).compareTo(FirstBackup.pause(attempts)) >= 0;
+    var isConfigured = settings.repository().equals(repository.subject().configured());
+    var isUndisturbed = !node.isLeftToOperator() && node.replacement().procedure().isEmpty();
+    if (isDue && isConfigured && isUndisturbed) {
       repository
           .firstBackup()
           .ifPresent(it -> {

@@ -73,8 +73,7 @@ public final class RestoreTests {
     view.record().ifPresent(record -> report.updateAndGet(it -> judged(it, record, view)));
     if (worker.filter(BackgroundTask::isAlive).isPresent()) {
       RestoreTestRules.reasonToCancel(beganAsLeader, view).ifPresent(this::cancel);
-    } else if ((!isTidy || !stored.equals(known().last()))
-        && HostClock.now().compareTo(retryAt) >= 0) {
+    } else if (needsTidying() && HostClock.now().compareTo(retryAt) >= 0) {
       enqueue(this::tidy);
     }
   }
@@ -188,6 +187,10 @@ public final class RestoreTests {
     var reason = StepFailure.reason(task.exceptionNow());
     LOG.warn("the restore test failed: {}", reason);
     return new Job(id, State.FAILED, DisplayText.shortened(reason.replace('\n', ' ')));
+  }
+
+  private boolean needsTidying() {
+    return !isTidy || !stored.equals(known().last());
   }
 
   /** Deletes any copy, and brings the stored and the published result up to date. */

@@ -142,6 +142,11 @@ public final class RepeatedCheck {
     problems.succeeded(name);
   }
 
+  /** As above, but the next run is due no earlier than it was. */
+  public void suspend() {
+    suspend(dueAt);
+  }
+
   /** As {@link #suspend}, and interrupts a run in progress. */
   public void cancel() {
     result.ifPresent(it -> it.cancel(true));

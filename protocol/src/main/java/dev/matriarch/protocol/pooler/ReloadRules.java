@@ -45,11 +45,16 @@ public final class ReloadRules {
    * One PgBouncer process.
    *
    * @param lacksSettings whether its files have settings that it does not show
-   * @param omitsFile whether its own file is known not to include the agent's
+   * @param omitsFile whether its own file shows no include of the agent's
    */
   public record Observed(Loaded loaded, boolean lacksSettings, boolean omitsFile) {
     boolean has(Wanted wanted) {
       return loaded.checksum().equals(wanted.checksum()) && routesAs(wanted) && !lacksSettings;
+    }
+
+    /** It was never set up for the agent, so another reload would only disturb its clients. */
+    boolean ignoresFile() {
+      return omitsFile && loaded.equals(Loaded.NOTHING);
     }
 
     boolean routesAs(Wanted wanted) {
@@ -111,7 +116,7 @@ public final class ReloadRules {
     }
     var overdue = now.minus(schedule.dueAt().orElse(now));
     var isRepetition = schedule.attempts() > 0;
-    if (isRepetition && (overdue.isNegative() || observed.omitsFile())) {
+    if (isRepetition && (overdue.isNegative() || observed.ignoresFile())) {
       return Step.WAIT;
     }
     if (!observed.routesAs(wanted)) {

@@ -29,6 +29,7 @@ class ReloadRulesTest {
           a  | old | ''    | old | 7 | -9 | REROUTE
           '' | ''  | omits | old | 0 | 0  | REROUTE
           '' | ''  | omits | new | 1 | 0  | WAIT
+          a  | old | omits | new | 1 | 0  | RELOAD
           '' | ''  | ''    | new | 1 | 0  | RELOAD
           '' | new | ''    | new | 1 | 0  | RELOAD
           a  | old | ''    | new | 1 | -1 | WAIT

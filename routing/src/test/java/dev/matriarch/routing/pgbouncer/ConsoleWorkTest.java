@@ -230,6 +230,27 @@ class ConsoleWorkTest {
   }
 
   @Test
+  void theFirstReloadIsRepeatedToo() throws Exception {
+    start("1.18");
+    DatabasesFile.of(host.agent).write("", server.user);
+    onConsole("RELOAD");
+    var work = work(Map.of("postgres", ""), new Problems());
+    var primary = Optional.of(new Endpoint("127.0.0.1", server.port));
+    var file = host.root().resolve("own.ini");
+    var good = Files.readString(file);
+    Files.writeString(file, good.replace("dbname=", "dbnam="));
+    assertThat(work.perform(new PoolerAction.Route(primary)))
+        .isEqualTo(new PoolerResult.Routed(Optional.empty()));
+
+    Files.writeString(file, good);
+
+    TestHost.eventually(
+        "the route",
+        () ->
+            work.perform(new PoolerAction.Route(primary)).equals(new PoolerResult.Routed(primary)));
+  }
+
+  @Test
   void aFailedReloadIsNoticedBeforeTheFailover() throws Exception {
     start("1.18");
     var file = host.root().resolve("own.ini");

@@ -2,9 +2,9 @@ package dev.matriarch.routing.pgbouncer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.condition.Problems;
-import dev.matriarch.postgres.file.AtomicWriter;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerAction;

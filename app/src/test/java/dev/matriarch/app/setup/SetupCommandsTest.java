@@ -470,8 +470,7 @@ class SetupCommandsTest {
             "--route direct --host haproxy\n");
     assertThat(text("c/compose.yaml"))
         .contains("127.0.0.1:5002:5002", "./client.d:/usr/local/etc/haproxy:");
-    assertThat(folder.resolve("c/client.d/haproxy.cfg")).isRegularFile();
-    assertThat(text("c/haproxy.cfg")).contains("server pg1 pg1:6432");
+    assertThat(text("c/client.d/haproxy.cfg")).contains("server pg1 pg1:6432");
     assertThat(text("c/pg1/pgbouncer.ini"))
         .contains(
             "%include /var/lib/postgresql/agent/pgbouncer.ini", "client_tls_sslmode = require")

@@ -18,16 +18,19 @@ import java.util.TreeMap;
 
 /** What a simulated agent tells the other members and an operator about itself. */
 final class StatusReport {
-  private static final FormationView.ActorSystemInstance LIFE =
-      new FormationView.ActorSystemInstance("pekko://matriarch@simulated:7400#1", Set.of());
 
   private final Host host;
   private final Probe probe;
+  private final FormationView.ActorSystemInstance actorSystem;
   private Optional<ArchiveBacklog> archiveBacklog = Optional.empty();
   private List<?> published = List.of();
 
   StatusReport(Host host, Probe probe) {
     this.host = host;
+    // A cluster can leave etcd only if each agent has its own address.
+    actorSystem =
+        new FormationView.ActorSystemInstance(
+            "pekko://matriarch@%s:7400#1".formatted(host.id), Set.of());
     this.probe = probe;
   }
 
@@ -95,7 +98,7 @@ final class StatusReport {
             "simulated",
             host.id.value(),
             address,
-            LIFE,
+            actorSystem,
             ready,
             Rebuilding.Amount.UNKNOWN,
             Optional.empty(),

@@ -31,7 +31,7 @@ final class WorkLines {
               Decision.CompareWal _,
               Decision.Fence _ ->
               Level.DEBUG;
-          case Decision.Stop(var immediate, _) -> immediate && !electing ? Level.WARN : Level.INFO;
+          case Decision.Stop stop -> stop.immediate() && !electing ? Level.WARN : Level.INFO;
           case Decision.ReleaseLease(var to, _) ->
               planned || to.equals(Optional.of(self)) ? Level.INFO : Level.WARN;
           case Decision.Resign _ -> Level.WARN;

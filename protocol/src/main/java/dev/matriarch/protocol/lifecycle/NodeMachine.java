@@ -44,6 +44,7 @@ import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.MaintenanceRules;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
@@ -207,14 +208,7 @@ public record NodeMachine(
       return;
     }
 
-    // The policy knows nothing of restores and upgrades. While one of them owns the data directory,
-    // the only operation allowed is a stop.
-    var policy =
-        CureRules.amend(turn, view, AheadRules.restrict(turn.node(), view, HaPolicy.decide(view)));
-    var wanted =
-        ClusterStopRules.restrict(turn.node(), view, PromotionRules.restrict(turn, view, policy));
-    var allowed = ServerOwner.restrict(turn, wanted);
-    var decision = RebuildRules.restrict(turn, view.instance(), allowed);
+    var decision = amendedPolicy(turn, view);
 
     // The election must know which standbys commits wait for before it is asked, below, to change
     // the synchronous set.
@@ -243,6 +237,20 @@ public record NodeMachine(
     PlannedStopRules.finish(turn);
     turn.emit(new NodeEffect.Publish(decision, PollInterval.next(turn, decision)));
     AgentStopRules.finish(turn, view.instance());
+  }
+
+  /** Each line amends the decision of the lines above it. */
+  private static Decision amendedPolicy(NodeTurn turn, HaView view) {
+    var decision = HaPolicy.decide(view);
+    decision = AheadRules.restrict(turn.node(), view, decision);
+    decision = CureRules.amend(turn, view, decision);
+    decision = PromotionRules.restrict(turn, view, decision);
+    // A stopped cluster is paused too, and the policy would forbid its stops and starts.
+    decision = ClusterStopRules.restrict(turn.node(), view, decision);
+    // The policy knows nothing of restores and upgrades. While one of them owns the data directory,
+    // the only operation allowed is a stop.
+    decision = ServerOwner.restrict(turn, decision);
+    return RebuildRules.restrict(turn, view.instance(), decision);
   }
 
   static void carryOut(NodeTurn turn, Decision decision) {

@@ -50,29 +50,35 @@ public final class HaPolicy {
 
   private HaPolicy() {}
 
+  /** Each line amends the decision of the lines above it. */
   public static Decision decide(HaView view) {
-    var intended =
-        MaintenanceRules.restrict(view, WritePathRules.withCommitProblem(view, intended(view)));
-    if (isUnstoppable(view)
-        && (intended instanceof Stop || view.instance() instanceof Unobserved)) {
-      return new Decision.Resign("PostgreSQL could not be stopped, even with SIGKILL");
-    }
-    var decision =
-        intended
-            .operation()
-            .filter(it -> it != Operation.STOP && view.backingOff().contains(it))
-            .<Decision>map(it ->
-                new Stay(
-                    "waiting before the next attempt at " + it.noun() + ": " + intended.because()))
-            .orElse(intended);
+    var decision = intended(view);
+    decision = WritePathRules.withCommitProblem(view, decision);
+    decision = MaintenanceRules.restrict(view, decision);
+    decision = unlessUnstoppable(view, decision);
+    decision = afterBackoff(view, decision);
+    // A reload fills any wait, also that of a pause or a backoff.
     return ConfigureRules.instead(view, decision).orElse(decision);
   }
 
-  /** The leader has just failed to stop PostgreSQL, even with SIGKILL. */
-  private static boolean isUnstoppable(HaView view) {
-    return view.lease() instanceof LeaseView.Mine
-        && view.busy().isEmpty()
-        && view.backingOff().contains(Operation.STOP);
+  private static Decision afterBackoff(HaView view, Decision intended) {
+    return intended
+        .operation()
+        .filter(it -> it != Operation.STOP && view.backingOff().contains(it))
+        .<Decision>map(it ->
+            new Stay("waiting before the next attempt at " + it.noun() + ": " + intended.because()))
+        .orElse(intended);
+  }
+
+  /** A leader that has just failed to stop PostgreSQL lets its lease expire. */
+  private static Decision unlessUnstoppable(HaView view, Decision intended) {
+    var isUnstoppable =
+        view.lease() instanceof LeaseView.Mine
+            && view.busy().isEmpty()
+            && view.backingOff().contains(Operation.STOP);
+    return isUnstoppable && (intended instanceof Stop || view.instance() instanceof Unobserved)
+        ? new Decision.Resign("PostgreSQL could not be stopped, even with SIGKILL")
+        : intended;
   }
 
   private static Decision intended(HaView view) {
@@ -330,9 +336,10 @@ public final class HaPolicy {
         : new Stay("elected; waiting for the guardian to receive the lease deadline");
   }
 
-  public static Decision tooSmall() {
+  static Decision tooSmall() {
     return new Stop(
-        false, "WAL replay is paused until a restart with the primary's higher parameter values");
+        Stop.Kind.FOR_HIGHER_LIMITS,
+        "WAL replay is paused until a restart with the primary's higher parameter values");
   }
 
   private static boolean fenceAllows(HaView view) {

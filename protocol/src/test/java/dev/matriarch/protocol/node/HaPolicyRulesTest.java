@@ -86,7 +86,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
                 .isEmpty()
             || view.lease() instanceof LeaseView.Mine
             || runsWithinItsFence(view)
-            || (HaPolicy.decide(view) instanceof Decision.Stop(var immediate, _) && immediate));
+            || (HaPolicy.decide(view) instanceof Decision.Stop stop && stop.immediate()));
   }
 
   @Test

@@ -56,7 +56,8 @@ public abstract class HaPolicySpace {
 
   static final Decision RESTART =
       new Decision.Stop(
-          false, "WAL replay is paused until a restart with the primary's higher parameter values");
+          Decision.Stop.Kind.FOR_HIGHER_LIMITS,
+          "WAL replay is paused until a restart with the primary's higher parameter values");
 
   public static final List<Instance> INSTANCES = instances();
   public static final List<LeaseView> LEASES =

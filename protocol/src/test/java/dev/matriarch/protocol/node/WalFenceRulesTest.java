@@ -50,7 +50,7 @@ class WalFenceRulesTest extends HaPolicySpace {
             || view.busy().isPresent()
             || view.goal() instanceof Goal.Down
             || isForeign(view)
-            || (HaPolicy.decide(view) instanceof Decision.Stop(var immediate, _) && immediate));
+            || (HaPolicy.decide(view) instanceof Decision.Stop stop && stop.immediate()));
   }
 
   @Test

@@ -9,7 +9,6 @@ import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.Stall;
 import dev.matriarch.protocol.lifecycle.state.server.Streak;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
-import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
@@ -59,8 +58,10 @@ public final class CureRules {
       case Decision.Stay _ when isUndisturbed(node) && hasRole(view) ->
           cure(turn, view).orElse(intended);
       case Decision.StartStandby start when start.upstream().isPresent() -> paced(turn, start);
-      case Decision.Stop _
-          when intended.equals(HaPolicy.tooSmall()) && isUndisturbed(node) && hasRole(view) ->
+      case Decision.Stop(var kind, _)
+          when kind == Decision.Stop.Kind.FOR_HIGHER_LIMITS
+              && isUndisturbed(node)
+              && hasRole(view) ->
           wouldStart(turn)
               ? intended
               : new Decision.Stay(

@@ -25,10 +25,10 @@ public final class OperationRules {
 
   /** Returns false if the gate has refused the operation. */
   public static boolean begin(NodeTurn turn, Decision decision) {
-    if (decision instanceof Decision.Stop(var immediate, _) && !turn.work.isIdle()) {
+    if (decision instanceof Decision.Stop stop && !turn.work.isIdle()) {
       // The operation may be starting PostgreSQL, so the stop does not wait for its end.
       if (cancel(turn)) {
-        turn.emit(new NodeEffect.StopNow(immediate));
+        turn.emit(new NodeEffect.StopNow(stop.immediate()));
       }
     } else if (decision instanceof Decision.Stop stop) {
       var effect = new NodeEffect.BeginStop(stopMode(turn, stop));

@@ -41,8 +41,8 @@ public sealed interface Decision {
                   .formatted(upstream.map(it -> "of " + it).orElse("without an upstream"));
           case Promote _ -> "promoting %s to primary: ".formatted(self);
           case Follow(var leader, _, _) -> "changing the upstream to %s: ".formatted(leader);
-          case Stop(var immediate, _) ->
-              immediate ? "stopping PostgreSQL immediately: " : "stopping PostgreSQL: ";
+          case Stop stop ->
+              stop.immediate() ? "stopping PostgreSQL immediately: " : "stopping PostgreSQL: ";
           case RecoverCrash _ -> "running crash recovery in single-user mode: ";
           case CompareWal(var leader, _) ->
               "comparing the local WAL with that of %s: ".formatted(leader);
@@ -59,27 +59,31 @@ public sealed interface Decision {
     return action + because();
   }
 
-  record Stay(String because) implements Decision {
-    private static final String STEADY = "I am (";
+  /**
+   * Do nothing.
+   *
+   * @param isSteady whether the member has its role; otherwise it is waiting for something
+   */
+  record Stay(boolean isSteady, String because) implements Decision {
+    public Stay(String because) {
+      this(false, because);
+    }
 
-    /** In Patroni's words, which alert rules match. */
     public static Stay asLeader(NodeId self) {
-      return new Stay(STEADY + self + "), the leader with the lock");
+      return steady(self, "the leader with the lock");
     }
 
-    /** In Patroni's words, which alert rules match. */
     public static Stay asStandbyLeader(NodeId self) {
-      return new Stay(STEADY + self + "), the standby leader with the lock");
+      return steady(self, "the standby leader with the lock");
+    }
+
+    public static Stay asStandby(NodeId self, NodeId leader) {
+      return steady(self, "a secondary, and following a leader (" + leader + ")");
     }
 
     /** In Patroni's words, which alert rules match. */
-    public static Stay asStandby(NodeId self, NodeId leader) {
-      return new Stay(STEADY + self + "), a secondary, and following a leader (" + leader + ")");
-    }
-
-    /** Whether the member has its role; otherwise it is waiting for something. */
-    public boolean isSteady() {
-      return because.startsWith(STEADY);
+    private static Stay steady(NodeId self, String role) {
+      return new Stay(true, "I am (" + self + "), " + role);
     }
   }
 
@@ -176,12 +180,23 @@ public sealed interface Decision {
     }
   }
 
-  /**
-   * Stop PostgreSQL.
-   *
-   * @param immediate without a checkpoint and without waiting for clients and standbys
-   */
-  record Stop(boolean immediate, String because) implements Decision {
+  /** Stop PostgreSQL. */
+  record Stop(Kind kind, String because) implements Decision {
+    public enum Kind {
+      CLEAN,
+      /** Without a checkpoint, and without waiting for clients and standbys. */
+      IMMEDIATE,
+      /** A clean stop of a standby that still serves reads, only to start it again. */
+      FOR_HIGHER_LIMITS
+    }
+
+    public Stop(boolean immediate, String because) {
+      this(immediate ? Kind.IMMEDIATE : Kind.CLEAN, because);
+    }
+
+    public boolean immediate() {
+      return kind == Kind.IMMEDIATE;
+    }
 
     @Override
     public Optional<Operation> operation() {

@@ -12,8 +12,7 @@ import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Origins;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlDocument;
-import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
+import dev.matriarch.protocol.mode.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,8 +108,8 @@ class UnreadKeysTest {
         .filteredOn(key -> keys.stream().noneMatch(it -> it.startsWith(key + ".")))
         .filteredOn(key -> !key.startsWith("ctl.")) // the commands read these
         .filteredOn(key -> !key.endsWith(DynamicSettingsReader.ACKNOWLEDGED)) // and this
-        .filteredOn(key -> !key.endsWith(ClusterRecord.STOPPED_LEADER)) // the record reads it
-        .filteredOn(key -> !key.endsWith(HandBack.KEY)) // and this
+        .filteredOn(key -> !key.endsWith(Mode.LEADER_KEY)) // the mode reads it
+        .filteredOn(key -> !key.endsWith(Mode.HAND_BACK_KEY)) // and this
         .filteredOn(key -> files.stream().noneMatch(it -> isRead(it, key)))
         .isEmpty();
   }

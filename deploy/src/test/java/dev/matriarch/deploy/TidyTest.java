@@ -46,6 +46,25 @@ class TidyTest {
     assertThat(matches(sources(), LEFT_OVER)).isEmpty();
   }
 
+  /** The other files declare the keys, count their size, or name a command or a member's field. */
+  @Test
+  void onlyTheModeReadsItsKeys() {
+    var key =
+        Pattern.compile(
+            "\"(pause|stopped_leader|hand_back)\\\\?\"(?! : \"resume\")|Mode\\.\\w+_KEY");
+    var product =
+        sources().stream()
+            .filter(it -> name(it).matches("(?!simulator|multi-jvm-tests).*/src/main/.*\\.java"))
+            .filter(it -> key.matcher(text(it)).find());
+    assertThat(product.map(it -> it.getFileName().toString()))
+        .containsExactlyInAnyOrder(
+            "Mode.java",
+            "DynamicSettingsReader.java",
+            "SettingsReview.java",
+            "PauseCommand.java",
+            "MemberText.java");
+  }
+
   @Test
   void testsWaitForWhatHappensAndNotForTimeToPass() {
     var tests = sources().stream().filter(it -> name(it).contains("/src/test/")).toList();

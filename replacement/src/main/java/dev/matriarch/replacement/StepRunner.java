@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.procedure.Steps;
@@ -205,10 +206,9 @@ public final class StepRunner<S extends Steps<S, W>, W, T> {
         yield next;
       }
       case Action.SetPause(var isPaused, var next) -> {
-        var json = "{\"pause\": %s}".formatted(isPaused ? "true" : "null");
         agent.require(
             isPaused ? "pause the cluster" : "resume the cluster",
-            new SettingsRequest(false, json, Optional.empty()));
+            new SettingsRequest(false, Mode.pausePatch(isPaused), Optional.empty()));
         yield next;
       }
       case Action.CommitAndArchive(var next) -> {

@@ -5,6 +5,7 @@ import dev.matriarch.actors.link.AddressBook;
 import dev.matriarch.actors.settings.ClusterTrial;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.MemberRequest;
@@ -57,8 +58,16 @@ public record RecordRequests(
                   .exceptionally(_ -> new ElectionEffect.Verdict.Unknown("no response"))
                   .thenAccept(then);
         };
-    view.get()
-        .map(it -> new MemberRequests(book, it, certified.get(), propose))
-        .ifPresentOrElse(request, () -> reply.accept(OperatorAnswer.agentIsStarting()));
+    var known = view.get();
+    if (known.isEmpty()) {
+      reply.accept(OperatorAnswer.agentIsStarting());
+      return;
+    }
+    Request.CHANGE_MEMBERS
+        .refusal(known.get().mode())
+        .map(OperatorAnswer::notPossible)
+        .ifPresentOrElse(
+            reply,
+            () -> request.accept(new MemberRequests(book, known.get(), certified.get(), propose)));
   }
 }

@@ -8,6 +8,7 @@ import dev.matriarch.postgres.data.DataLayout;
 import dev.matriarch.postgres.data.LayoutRules;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.backup.DeltaRules;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.LastStandby;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -103,8 +104,12 @@ public record ServerRequests(
     var self = view.self();
     var leader = view.leader().flatMap(it -> Optional.ofNullable(view.members().get(it)));
     var obstacle =
-        RestartPolicy.obstacleToRebuild(
-                self, leader, self.state() == PgState.CREATING_REPLICA, request.force())
+        Request.REINITIALIZE
+            .refusal(view.mode())
+            .map(ServerRequests::failed)
+            .or(() ->
+                RestartPolicy.obstacleToRebuild(
+                    self, leader, self.state() == PgState.CREATING_REPLICA, request.force()))
             .or(() -> new LastStandby(view).ofAbsence(self.node()).map(ServerRequests::failed));
     if (obstacle.isPresent()) {
       replyTo.tell(obstacle.get());

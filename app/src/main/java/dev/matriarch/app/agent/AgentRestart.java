@@ -3,6 +3,7 @@ package dev.matriarch.app.agent;
 import static dev.matriarch.postgres.os.HostClock.now;
 
 import dev.matriarch.postgres.os.BackgroundTask;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.operator.AgentRestartRules;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
@@ -125,7 +126,7 @@ final class AgentRestart {
             : Optional.of("the lease in etcd is not being renewed");
     if (reason.isPresent()) {
       Files.writeString(pauseMarker, "");
-      var paused = setPause("true");
+      var paused = setPause(true);
       if (paused.result() != Result.DONE || !await(this::allReachableArePaused)) {
         var cause =
             paused.result() == Result.DONE
@@ -179,7 +180,7 @@ final class AgentRestart {
         while (!resumed && Instant.now().isBefore(until)) {
           resumed =
               await(() -> view.get().flatMap(NodeView::leader).isPresent())
-                  && setPause("null").result() == Result.DONE;
+                  && setPause(false).result() == Result.DONE;
           LockSupport.parkNanos(POLL.toNanos());
         }
         if (resumed) {
@@ -198,9 +199,9 @@ final class AgentRestart {
     }
   }
 
-  private OperatorAnswer setPause(String json) {
+  private OperatorAnswer setPause(boolean on) {
     return operator
-        .apply(new SettingsRequest(false, "{\"pause\": %s}".formatted(json), Optional.empty()))
+        .apply(new SettingsRequest(false, Mode.pausePatch(on), Optional.empty()))
         .exceptionally(failure -> new OperatorAnswer(Result.UNKNOWN, failure.toString()))
         .toCompletableFuture()
         .join();

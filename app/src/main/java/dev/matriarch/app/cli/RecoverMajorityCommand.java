@@ -18,9 +18,11 @@ import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.condition.Severity;
+import dev.matriarch.protocol.mode.Backend;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.VoterState;
 import java.io.IOException;
@@ -103,10 +105,14 @@ public final class RecoverMajorityCommand extends ClusterCommand {
     var record =
         MajorityRecovery.usableRecord(survivor, hasData)
             .orElseThrow(() ->
-                new CliFailure(path + " contains no cluster state. Recover from another member."));
-    // The recovery would end the stop, and elect this member.
-    if (!shows && HandBack.in(record.config()).isPresent()) {
-      throw new CliFailure("could not recover the cluster: " + HandBack.REFUSAL);
+                new CliFailure(
+                    settings
+                        .store()
+                        .flatMap(_ -> Request.RECOVER_MAJORITY.refusal(Backend.ETCD))
+                        .orElse(
+                            path + " contains no cluster state. Recover from another member.")));
+    if (!shows) {
+      CliFailure.ifRefused(Request.RECOVER_MAJORITY.refusal(Mode.of(record.config())));
     }
     show(out(), survivor, record);
     var dynamic = DynamicSettingsReader.read(record.config()).settings();

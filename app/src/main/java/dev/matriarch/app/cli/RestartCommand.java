@@ -14,6 +14,7 @@ import dev.matriarch.app.client.Consent;
 import dev.matriarch.app.client.Prompt;
 import dev.matriarch.app.client.ScheduleOption;
 import dev.matriarch.app.table.MemberListing;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.operator.RollingRestartRules;
 import dev.matriarch.protocol.postgres.ServerVersion;
@@ -118,7 +119,11 @@ public final class RestartCommand extends ChangeCommand {
         ChosenMembers.asPatroni(cluster, names.get(), role.get(), it -> !it.isWitness(), err());
     var later =
         schedule.asked(
-            "When should the restart take place (e.g. %s) ", consent.isForced(), cluster, out());
+            Request.SCHEDULE_RESTART,
+            "When should the restart take place (e.g. %s) ",
+            consent.isForced(),
+            cluster,
+            out());
     var chosen = oneIfAny(later.isEmpty() ? onlyPending(named) : named);
     if (chosen.isEmpty()) {
       return;

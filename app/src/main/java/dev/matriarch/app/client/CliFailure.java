@@ -1,5 +1,7 @@
 package dev.matriarch.app.client;
 
+import java.util.Optional;
+
 /** A command could not do its work; the message is for the operator and says what to do. */
 public final class CliFailure extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -16,5 +18,11 @@ public final class CliFailure extends RuntimeException {
   public static CliFailure interrupted() {
     Thread.currentThread().interrupt();
     return new CliFailure("interrupted");
+  }
+
+  public static void ifRefused(Optional<String> refusal) {
+    if (refusal.isPresent()) {
+      throw new CliFailure(refusal.get());
+    }
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.app.client;
 
 import static java.time.temporal.ChronoUnit.MINUTES;
 
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
@@ -46,14 +47,14 @@ public final class ScheduleOption {
    * @param question with {@code %s} for an example
    */
   public Optional<String> asked(
-      String question, boolean force, ClusterReport cluster, PrintWriter out) {
+      Request request, String question, boolean force, ClusterReport cluster, PrintWriter out) {
     var example = LocalDateTime.now(ZoneId.systemDefault()).plusHours(1).truncatedTo(MINUTES);
     var text =
         scheduled.orElseGet(
             () -> force ? "now" : new Prompt(out).text(question.formatted(example), "now"));
     var at = inLocalZone(text).or(() -> text.isEmpty() ? Optional.empty() : at(text));
-    if (at.isPresent() && cluster.pause()) {
-      throw new CliFailure("nothing can be scheduled while the cluster is paused");
+    if (at.isPresent()) {
+      CliFailure.ifRefused(request.refusal(cluster.mode()));
     }
     return at;
   }

@@ -2,10 +2,9 @@ package dev.matriarch.app.client;
 
 import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.source.ConfigurationSource;
-import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -15,19 +14,10 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class TargetCluster {
   private TargetCluster() {}
 
-  /** A copy of the dynamic configuration with the pause turned on or off. */
-  public static Map<String, Object> withPause(Map<String, Object> settings, boolean on) {
-    var wanted = new LinkedHashMap<>(settings);
-    // A leader of 0.5.0 would keep them, and the other agents would stop their servers.
-    if (ClusterRecord.hasLeftoverStop(settings)) {
-      wanted.keySet().removeAll(ClusterRecord.STOP_KEYS);
-    }
-    if (on) {
-      wanted.put("pause", true);
-    } else {
-      wanted.remove("pause");
-    }
-    return wanted;
+  /** The mode that the agents report, or the step of a hand-back, which only the settings show. */
+  public static Mode mode(ClusterReport cluster, Map<String, Object> settings) {
+    var stored = Mode.of(settings);
+    return cluster.mode().isStopped() && stored.isHandingBack() ? stored : cluster.mode();
   }
 
   /** Creates the client. Options after the subcommand override those before it. */

@@ -57,7 +57,7 @@ final class ArchiverWatch {
 
   /** No archiver runs in a stopped cluster, and its hosts may be about to be given up. */
   private void lookAfterStop(NodeState node, Duration now) {
-    var isStopped = node.isClusterStopped() && node.instance(now) instanceof Instance.Stopped;
+    var isStopped = node.mode().isStopped() && node.instance(now) instanceof Instance.Stopped;
     if (isStopped) {
       leftovers.find(host.dataDir(), now, new ArchiveQueue(host.dataDir())::next);
     } else {

@@ -5,10 +5,9 @@ import dev.matriarch.config.yaml.NearestKey;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.election.state.ElectionTiming;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
-import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
 import java.time.Duration;
@@ -118,9 +117,9 @@ public final class DynamicSettingsReader {
     if (checkTimeline) {
       unused.put("check_timeline", "candidates are always compared by timeline and WAL position");
     }
-    var pause = root.flag("pause", false);
-    var _ = root.read(ClusterRecord.STOPPED_LEADER, "none", "a member's name", Optional::of);
-    var _ = root.read(HandBack.KEY, "none", "begun or confirmed", Optional::of);
+    var pause = root.flag(Mode.PAUSE_KEY, false);
+    var _ = root.read(Mode.LEADER_KEY, "none", "a member's name", Optional::of);
+    var _ = root.read(Mode.HAND_BACK_KEY, "none", "begun or confirmed", Optional::of);
     var useSlots = postgresql.flag("use_slots", true);
     var backup = BackupKeys.read(root, warnings, unused);
     var parameters = BackupKeys.withArchiving(parameters(postgresql, warnings), backup);

@@ -5,10 +5,10 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
-import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.CreatedSlots;
 import java.util.ArrayList;
@@ -87,16 +87,12 @@ public sealed interface SettingsChange {
               .formatted(ScheduledSwitchover.KEY));
     }
     var current = ScheduledSwitchover.settings(record);
-    var config =
-        new LinkedHashMap<>(
-            keepingCreatedSlots(current, BareSlots.patched(replaces ? Map.of() : current, wanted)));
-    if (HandBack.in(current).isPresent() && HandBack.in(config).isEmpty()) {
-      return new Invalid(HandBack.REFUSAL);
-    }
-    // A stop ends with its pause, also if another program has ended that and left the keys.
-    // Otherwise the next pause would stop the cluster.
-    if (!ClusterRecord.isPause(config) || ClusterRecord.hasLeftoverStop(current)) {
-      config.keySet().removeAll(ClusterRecord.STOP_KEYS);
+    var patched = BareSlots.patched(replaces ? Map.of() : current, wanted);
+    var config = Mode.toStore(current, keepingCreatedSlots(current, patched));
+    var mode = Mode.of(current);
+    var refusal = Request.between(mode, Mode.of(config)).refusal(mode);
+    if (refusal.isPresent()) {
+      return new Invalid(refusal.get());
     }
     var mistakes = new ArrayList<>(SettingsReview.mistakes(current, config));
     if (replaces) {

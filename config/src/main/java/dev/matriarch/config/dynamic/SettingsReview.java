@@ -1,5 +1,6 @@
 package dev.matriarch.config.dynamic;
 
+import dev.matriarch.protocol.mode.Mode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -60,7 +61,7 @@ public final class SettingsReview {
   /** The size without {@code pause}, so that a cluster at the size limit can still be paused. */
   private static JsonSize size(Map<String, Object> config) {
     var counted = new LinkedHashMap<>(config);
-    counted.remove("pause", true);
+    counted.remove(Mode.PAUSE_KEY, true);
     return JsonSize.of(counted);
   }
 

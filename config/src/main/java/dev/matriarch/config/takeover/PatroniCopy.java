@@ -9,6 +9,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -28,14 +29,14 @@ import org.jspecify.annotations.Nullable;
  * @param day when it was written
  */
 record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
-  private static final String PAUSE = "pause";
 
   private static final int SHOWN_MAX = 80;
 
   /** Replaces {@code bootstrap.dcs} with this configuration. */
   Takeover over(AgentSettings settings) {
-    var copy = BareSlots.restored(section(json), it -> BareSlots.names(json.get(it)));
-    var paused = Optional.ofNullable(copy.remove(PAUSE)).flatMap(Quantity::truth).orElse(false);
+    var stored = BareSlots.restored(section(json), it -> BareSlots.names(json.get(it)));
+    var paused = Mode.of(stored).isPaused();
+    var copy = Mode.resumed(stored);
     var reading = DynamicSettingsReader.read(copy);
     var problem = problem(copy, settings, reading.settings());
     if (problem.isPresent()) {

@@ -2,8 +2,8 @@ package dev.matriarch.config.dynamic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -218,7 +218,7 @@ class DynamicSettingsReaderTest {
       var config = Map.of("pause", value);
       assertThat(DynamicSettingsReader.read(config).settings().pause())
           .as("the reader and the voters go by the same words: %s", value)
-          .isEqualTo(ClusterRecord.isPause(config));
+          .isEqualTo(Mode.of(config).isPaused());
     }
     assertThat(DynamicSettingsReader.read(Map.of("pause", true)).settings().pause()).isTrue();
     assertThat(DynamicSettingsReader.read(Map.of("pause", "off")).settings().pause()).isFalse();

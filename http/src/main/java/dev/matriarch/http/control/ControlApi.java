@@ -7,6 +7,8 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.etcd.state.FailsafeAnswer;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
@@ -203,9 +205,10 @@ public final class ControlApi {
     return switch (RestartBody.read(json, Instant.now())) {
       case RestartBody.Wrong(var status, var why) -> now(Answer.text(status, why));
       case RestartBody.Read(RestartSchedule later) ->
-          isPaused()
-              ? now(Answer.text(500, "Can't schedule restart in the paused state"))
-              : ask(later, ControlApi::scheduled);
+          Request.SCHEDULE_RESTART
+              .refusal(mode())
+              .map(it -> now(Answer.text(500, it)))
+              .orElseGet(() -> ask(later, ControlApi::scheduled));
       case RestartBody.Read(var request) -> ask(request, ControlApi::doneOr503);
     };
   }
@@ -335,8 +338,9 @@ public final class ControlApi {
     if (at instanceof ScheduledTime.Invalid(var lacksZone, var why)) {
       return now(Answer.text(lacksZone ? 400 : 422, why));
     }
-    if (candidate.isEmpty() && isPaused()) {
-      return wrong("Switchover is possible only to a specific candidate in a paused state");
+    var refusal = Request.SWITCHOVER_TO_ANY.refusal(mode());
+    if (candidate.isEmpty() && refusal.isPresent()) {
+      return wrong(refusal.get());
     }
     if (leader.isPresent() && leader.equals(candidate)) {
       return wrong("Switchover target and source are the same");
@@ -353,8 +357,8 @@ public final class ControlApi {
         new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean()), ControlApi::plain);
   }
 
-  private boolean isPaused() {
-    return sources.views().get().filter(NodeView::pause).isPresent();
+  private Mode mode() {
+    return sources.views().get().map(NodeView::mode).orElse(Mode.RUNNING);
   }
 
   /** Responds with 202 if the request was scheduled. */

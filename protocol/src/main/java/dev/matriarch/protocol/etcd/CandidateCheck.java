@@ -86,7 +86,7 @@ final class CandidateCheck {
         && local.replication().receives()
         && local.replication().fencedFor().isEmpty()
         && !memory.released()
-        && !EtcdPauseRules.isPaused(memory.keys())
+        && !memory.keys().mode().isPaused()
         && memory.keys().failover().value().flatMap(FailoverKey::member).isEmpty()
         && now.compareTo(memory.leaseExpiry(timing.ttl()).plus(timing.raceBackoff())) < 0;
   }
@@ -168,7 +168,7 @@ final class CandidateCheck {
     if (view.memory().full()) {
       return Optional.of("etcd's database is full");
     }
-    if (EtcdPauseRules.isPaused(keys) && !isRequested(view.self()) && !runsAsPrimary()) {
+    if (keys.mode().isPaused() && !isRequested(view.self()) && !runsAsPrimary()) {
       return Optional.of("the cluster is paused");
     }
     return RaceView.failsafeAllows(view.memory(), view.self())

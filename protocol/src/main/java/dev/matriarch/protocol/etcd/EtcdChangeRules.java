@@ -12,6 +12,8 @@ import dev.matriarch.protocol.etcd.state.EtcdCall;
 import dev.matriarch.protocol.etcd.state.EtcdEffect;
 import dev.matriarch.protocol.etcd.state.EtcdRequest;
 import dev.matriarch.protocol.etcd.state.EtcdRole;
+import dev.matriarch.protocol.mode.Backend;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
@@ -65,7 +67,7 @@ final class EtcdChangeRules {
         }
       }
       case RecordChange.Replace _, RecordChange.Upgrade _, RecordChange.Confirm _ ->
-          end(turn, new Verdict.Refused(RecordChange.Replace.NOT_WITH_ETCD));
+          end(turn, new Verdict.Refused(Request.ACCEPT_DATA.refusal(Backend.ETCD).orElseThrow()));
       case RecordChange.RemoveVoter _,
           RecordChange.SetMember _,
           RecordChange.AddVoter _,

@@ -13,9 +13,7 @@ import dev.matriarch.protocol.etcd.state.EtcdRole;
 import dev.matriarch.protocol.etcd.state.PauseState;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -33,15 +31,6 @@ import java.util.Optional;
 final class EtcdPauseRules {
   private EtcdPauseRules() {}
 
-  static boolean isPaused(EtcdKeys keys) {
-    return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
-  }
-
-  /** Whether the pause is that of a stopped cluster. */
-  static boolean isStopped(EtcdKeys keys) {
-    return ClusterRecord.isStop(keys.config().value().orElse(Map.of()));
-  }
-
   /** The member whose PostgreSQL may be running as primary without a lease. */
   static Optional<NodeId> unbound(EtcdKeys keys) {
     return keys.status().value().flatMap(StatusKey::unbound);
@@ -56,7 +45,7 @@ final class EtcdPauseRules {
    * takes the key as soon as the pause ends.
    */
   private static boolean isAgreed(EtcdKeys keys) {
-    return isPaused(keys)
+    return keys.mode().isPaused()
         && keys.members().values().stream()
             .allMatch(it -> it.runsMatriarch() && it.status().paused());
   }
@@ -119,7 +108,10 @@ final class EtcdPauseRules {
    */
   static ElectionOrders guarding(ElectionOrders orders, NodeId self, EtcdMachineState state) {
     var matters =
-        state.memory().map(EtcdMemory::keys).filter(it -> isUnbound(self, it) || isPaused(it));
+        state
+            .memory()
+            .map(EtcdMemory::keys)
+            .filter(it -> isUnbound(self, it) || it.mode().isPaused());
     var isFree = mayRunUnbound(self, state.memory(), state.pause());
     return new ElectionOrders(
         orders.fenceFor(),

@@ -89,7 +89,7 @@ final class FailsafeRules {
   private static Map<NodeId, String> members(EtcdTurn turn, EtcdKeys keys) {
     var members = new HashMap<NodeId, String>();
     // The hosts of a stopped cluster go down in any order, and each may have to replace the leader.
-    if (EtcdPauseRules.isStopped(keys)) {
+    if (keys.mode().isStopped()) {
       keys.failsafe().value().ifPresent(members::putAll);
     }
     keys.members().forEach((node, key) -> members.put(node, key.status().apiUrl()));

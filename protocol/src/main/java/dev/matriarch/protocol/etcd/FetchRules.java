@@ -8,6 +8,7 @@ import dev.matriarch.protocol.etcd.state.EtcdRole;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.etcd.state.RaceVerdict;
 import dev.matriarch.protocol.etcd.state.WalFetch;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
@@ -88,7 +89,7 @@ final class FetchRules {
             .anyMatch(it ->
                 it.position().isEmpty() && it.systemIdentifier().equals(keys.initialize().value()));
     // In a pause no agent starts its PostgreSQL, unless it has stopped it with the cluster.
-    var mayStart = !EtcdPauseRules.isPaused(keys) || EtcdPauseRules.isStopped(keys);
+    var mayStart = keys.mode() != Mode.PAUSED;
     if (isUnmeasured && mayStart && view.now().compareTo(until) < 0) {
       return new WalFetch.AwaitingPositions(until);
     }

@@ -12,14 +12,12 @@ import dev.matriarch.protocol.etcd.state.EtcdRole;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.etcd.state.RaceVerdict;
 import dev.matriarch.protocol.etcd.state.WalFetch;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -128,14 +126,11 @@ final class LeaderRaceRules {
       changes.add(new EtcdChange.Delete(EtcdKey.FAILOVER));
     }
     // Restarted agents know the last leader of a stopped cluster only from the configuration.
-    var config = new LinkedHashMap<>(keys.config().value().orElse(Map.of()));
+    var config = keys.config().value().orElse(Map.of());
     var self = turn.self().value();
-    if (ClusterRecord.isStop(config)
-        && HandBack.in(config).isEmpty()
-        && !self.equals(config.get(ClusterRecord.STOPPED_LEADER))) {
-      config.put(ClusterRecord.STOPPED_LEADER, self);
+    if (keys.mode() == Mode.STOPPED && !Mode.lastLeader(config).equals(Optional.of(self))) {
       conditions.add(new EtcdWrite.Condition.Unmodified(EtcdKey.CONFIG, keys.config().modified()));
-      changes.add(new EtcdChange.Configure(config));
+      changes.add(new EtcdChange.Configure(Mode.STOPPED.storedIn(config, self)));
     }
     return new EtcdWrite(conditions, changes);
   }

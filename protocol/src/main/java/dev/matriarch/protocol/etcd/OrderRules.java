@@ -2,18 +2,15 @@ package dev.matriarch.protocol.etcd;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.etcd.key.LeaderKey;
 import dev.matriarch.protocol.etcd.state.Continuity;
 import dev.matriarch.protocol.etcd.state.EtcdMachineState;
 import dev.matriarch.protocol.etcd.state.EtcdMemory;
 import dev.matriarch.protocol.etcd.state.WalFetch;
 import dev.matriarch.protocol.record.Ballot;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -64,11 +61,11 @@ final class OrderRules {
     var keys = memory.keys();
     var mayConfirm =
         SyncKeys.set(keys.sync()).isPresent()
-            && !isPaused(keys)
+            && !keys.mode().isPaused()
             && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
     // In a stopped cluster, only a fence starts the servers from which a forced candidate fetches.
     var providesWal =
-        EtcdPauseRules.isStopped(keys)
+        keys.mode().isStopped()
             && keys.failover()
                 .value()
                 .filter(it -> it.leader().isEmpty() && it.member().isPresent())
@@ -84,9 +81,5 @@ final class OrderRules {
             EtcdRecord.ballot(
                 memory.lastLeader().map(LeaderKey::created).orElse(0L), machine.self()))
         : Optional.empty();
-  }
-
-  private static boolean isPaused(EtcdKeys keys) {
-    return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
   }
 }

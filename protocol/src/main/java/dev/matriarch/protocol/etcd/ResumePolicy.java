@@ -2,8 +2,8 @@ package dev.matriarch.protocol.etcd;
 
 import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.etcd.key.StatusKey;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import java.util.Map;
 import java.util.Optional;
@@ -20,8 +20,8 @@ public final class ResumePolicy {
   public static Optional<NodeId> needs(NodeId self, EtcdKeys keys, RecordChange change) {
     var resumes =
         change instanceof RecordChange.Configure configure
-            && keys.config().value().filter(ClusterRecord::isPause).isPresent()
-            && !ClusterRecord.isPause(configure.config());
+            && keys.mode().isPaused()
+            && !Mode.of(configure.config()).isPaused();
     return keys.status()
         .value()
         .flatMap(StatusKey::unbound)

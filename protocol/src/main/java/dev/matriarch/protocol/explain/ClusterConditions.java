@@ -7,7 +7,6 @@ import dev.matriarch.protocol.lifecycle.state.PinnedData;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.slot.SlotSummary;
@@ -70,7 +69,7 @@ public final class ClusterConditions {
             .about(leader)
             .withText("The cluster is stopped; its last leader is " + leader)
             .advise(
-                view.record().flatMap(it -> HandBack.in(it.config())).isPresent()
+                view.mode().isHandingBack()
                     ? "It is being handed back. On each remaining member, run: matriarch hand-back"
                     : "To start it, run: matriarch start-cluster"));
     view.allMembers().stream()

@@ -61,10 +61,7 @@ record ExplanationFacts(
   /** Why the member's agent does not start or stop PostgreSQL. */
   Optional<String> unmanaged(MemberStatus status) {
     return view.pause()
-        ? Optional.of(
-            record().flatMap(ClusterRecord::stoppedLeader).isPresent()
-                ? "the cluster is stopped"
-                : "the cluster is paused")
+        ? Optional.of(view.mode().isStopped() ? "the cluster is stopped" : "the cluster is paused")
         : Optional.of("the member is in maintenance mode")
             .filter(_ -> view.settings().maintenance().contains(status.node()));
   }

@@ -4,7 +4,6 @@ import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.util.Comparator;
 import java.util.List;
@@ -73,7 +72,7 @@ public record MemberHealth(Optional<Severity> weight, String state, Link link) {
     if (status.postgres().isEmpty()) {
       return new MemberHealth(Optional.empty(), "votes only", Link.NONE);
     }
-    if (cluster.record().flatMap(ClusterRecord::stoppedLeader).isPresent()) {
+    if (cluster.view().mode().isStopped()) {
       return degraded(status.stateText(), Link.NONE);
     }
     return cluster.leads(status.node()) ? leader(status) : follower(cluster, status, own);

@@ -1,13 +1,12 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.MajorityRecovery;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.DataComparison;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -43,9 +42,7 @@ public final class AcceptDataPolicy {
     if (ofRecord(view).isPresent()) {
       return problems;
     }
-    if (!view.record().orElseThrow().isPaused()) {
-      problems.addFirst("the cluster is not paused. Run `matriarch pause --wait` first.");
-    }
+    Request.ACCEPT_DATA.refusal(view.record().orElseThrow().mode()).ifPresent(problems::addFirst);
     problems.addAll(otherPrimaries(view));
     return problems;
   }
@@ -118,15 +115,7 @@ public final class AcceptDataPolicy {
     if (record.isEmpty()) {
       return Optional.of("the cluster has not been initialized");
     }
-    // New data ends the pause, and would get a primary beside the one that was handed back.
-    if (HandBack.in(record.get().config()).isPresent()) {
-      return Optional.of(HandBack.REFUSAL);
-    }
-    return Optional.of(
-            RecordChange.Replace.NOT_WITH_ETCD
-                + ". Run `matriarch leave-etcd` first, or remove the cluster with `patronictl"
-                + " remove` and bootstrap it from the new data.")
-        .filter(_ -> !record.get().hasGenerations());
+    return Request.RESTORE.refusal(record.get().mode(), record.get().backend());
   }
 
   private static List<String> ofRole(MemberStatus self) {

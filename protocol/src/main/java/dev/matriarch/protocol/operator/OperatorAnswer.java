@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.mode.Backend;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
@@ -58,8 +60,10 @@ public record OperatorAnswer(Result result, String text, Optional<String> code) 
     return notPossible("leader name does not match");
   }
 
+  /** A success, because the cluster is where {@code leave-etcd} would take it. */
   public static OperatorAnswer withoutEtcd() {
-    return new OperatorAnswer(Result.DONE, "the members elect their leader");
+    return new OperatorAnswer(
+        Result.DONE, Request.LEAVE_ETCD.refusal(Backend.ELECTION).orElseThrow());
   }
 
   public static OperatorAnswer busy() {

@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.PgRole;
@@ -30,11 +32,11 @@ public final class RoleChangeRules {
                   + " edit-config`."
               : "the cluster is not a standby cluster");
     }
-    if (cluster.pause()) {
-      return Optional.of("the cluster is paused. Run `matriarch resume` first.");
-    }
-    return Optional.of("the cluster has no leader. Run `matriarch explain` to see why.")
-        .filter(_ -> cluster.leader().isEmpty());
+    return Request.CHANGE_ROLE
+        .refusal(Mode.of(settings).orPaused(cluster.pause()))
+        .or(() ->
+            Optional.of("the cluster has no leader. Run `matriarch explain` to see why.")
+                .filter(_ -> cluster.leader().isEmpty()));
   }
 
   /** Why a promotion that was confirmed for one standby leader must not go ahead. */

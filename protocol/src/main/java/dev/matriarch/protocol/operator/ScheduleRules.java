@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
@@ -76,9 +77,9 @@ public final class ScheduleRules {
     if (!view.holdsLease() || !view.self().node().equals(wanted.from())) {
       return Optional.of(OperatorAnswer.noLeader());
     }
-    if (view.pause()) {
-      return Optional.of(
-          new OperatorAnswer(Result.WRONG, "Can't schedule switchover in the paused state"));
+    var refusal = Request.SCHEDULE_SWITCHOVER.refusal(view.mode());
+    if (refusal.isPresent()) {
+      return Optional.of(new OperatorAnswer(Result.WRONG, refusal.get()));
     }
     return wanted
         .to()

@@ -4,10 +4,13 @@ import dev.matriarch.protocol.candidate.Bar;
 import dev.matriarch.protocol.candidate.Candidate;
 import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.Access;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -46,6 +49,16 @@ public final class SwitchoverPolicy {
 
   private SwitchoverPolicy() {}
 
+  /** Why the cluster's mode forbids the request, on any member. */
+  public static Optional<String> modeRefusal(SwitchoverRequest request, ClusterRecord record) {
+    if (request.candidate().filter(record::excludesAsLeader).isPresent()) {
+      return Optional.of(Request.BEING_HANDED_BACK);
+    }
+    var named = request.kind() == Kind.FAILOVER ? Request.FAILOVER : Request.SWITCHOVER;
+    var row = request.candidate().isPresent() ? named : Request.SWITCHOVER_TO_ANY;
+    return row.refusal(Mode.of(record.config()));
+  }
+
   /** Checks a request on the leader. */
   public static Verdict judge(SwitchoverRequest request, SwitchoverView view) {
     var verdict = check(request, view);
@@ -71,11 +84,7 @@ public final class SwitchoverPolicy {
       return refuse(
           "%s is not possible: %s".formatted(request.kind().noun(), view.storeFailure().get()));
     }
-    if (view.paused() && request.candidate().isEmpty()) {
-      return refuse(
-          "%s is possible only to a specific candidate in a paused state"
-              .formatted(request.kind().title()));
-    }
+
     return request
         .candidate()
         .map(it -> named(request.kind(), it, view))

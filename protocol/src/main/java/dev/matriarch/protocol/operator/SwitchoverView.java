@@ -39,7 +39,6 @@ public record SwitchoverView(
     Optional<SyncSet> sync,
     SyncMode mode,
     long lagMaxBytes,
-    boolean paused,
     Optional<String> storeFailure,
     boolean promotes,
     PrimaryDuties duties,

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.password;
 
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
@@ -59,8 +60,9 @@ public final class RotationPolicy {
             "a standby cluster gets its roles from its source. Change the password there, and then"
                 + " in the configuration files here.");
       }
-      if (view.pause()) {
-        return Optional.of("the cluster is paused. Run `matriarch resume` first.");
+      var refusal = Request.ROTATE_ROLES.refusal(view.mode());
+      if (refusal.isPresent()) {
+        return refusal;
       }
       if (view.self().role() != PgRole.PRIMARY || view.self().state() != PgState.RUNNING) {
         return Optional.of("the primary is not running.");

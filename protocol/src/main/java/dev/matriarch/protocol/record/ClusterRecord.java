@@ -2,14 +2,14 @@ package dev.matriarch.protocol.record;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.matriarch.protocol.mode.Backend;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.StandbyCluster;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -56,12 +56,6 @@ public record ClusterRecord(
 
   /** Keeps the record, which is sent as one message, well below the maximum message size. */
   public static final int HISTORY_MAX = 500;
-
-  /** The key of the dynamic configuration that makes a pause a stop; it names the leader. */
-  public static final String STOPPED_LEADER = "stopped_leader";
-
-  /** The keys that belong to one stop, and end with its pause. */
-  public static final Set<String> STOP_KEYS = Set.of(STOPPED_LEADER, HandBack.KEY);
 
   /**
    * With the history of earlier generations, half of a message; the other half is for the dynamic
@@ -156,10 +150,14 @@ public record ClusterRecord(
     return of.stores().keySet().stream().filter(nodes::contains).count() > of.stores().size() / 2;
   }
 
-  /** Whether the cluster is in maintenance mode. A pause takes effect only after the bootstrap. */
+  /** The mode in effect. A pause takes effect only after the bootstrap, which it would block. */
+  public Mode mode() {
+    return systemIdentifier.isPresent() ? Mode.of(config) : Mode.RUNNING;
+  }
+
   @JsonIgnore
   public boolean isPaused() {
-    return systemIdentifier.isPresent() && isPause(config);
+    return mode().isPaused();
   }
 
   /**
@@ -168,39 +166,16 @@ public record ClusterRecord(
    * has settled the name for all members.
    */
   public Optional<NodeId> stoppedLeader() {
-    if (systemIdentifier.isEmpty() || !isStop(config)) {
-      return Optional.empty();
-    }
-    return elected.isPresent() && !isHandedBack()
-        ? elected
-        : Optional.of(new NodeId(String.valueOf(config.get(STOPPED_LEADER))));
-  }
-
-  /** Whether the last leader may be running as a primary of the distribution's service. */
-  @JsonIgnore
-  public boolean isHandedBack() {
-    return HandBack.in(config).equals(Optional.of(HandBack.CONFIRMED));
+    return switch (mode()) {
+      case RUNNING, PAUSED -> Optional.empty();
+      case STOPPED, HANDING_BACK -> elected.or(() -> Mode.lastLeader(config).map(NodeId::new));
+      case HANDED_BACK -> Mode.lastLeader(config).map(NodeId::new);
+    };
   }
 
   /** Whether a hand-back keeps this member from becoming the leader. */
   public boolean excludesAsLeader(NodeId member) {
-    return HandBack.in(config).isPresent() && !stoppedLeader().equals(Optional.of(member));
-  }
-
-  /** Whether a dynamic configuration has keys of a stop whose pause has ended. */
-  public static boolean hasLeftoverStop(Map<String, Object> config) {
-    return !isPause(config) && STOP_KEYS.stream().anyMatch(config::containsKey);
-  }
-
-  /** Whether a dynamic configuration stops the cluster. */
-  public static boolean isStop(Map<String, Object> config) {
-    return config.get(STOPPED_LEADER) instanceof String name && !name.isBlank() && isPause(config);
-  }
-
-  /** Whether a dynamic configuration sets {@code pause}, in any accepted spelling of true. */
-  public static boolean isPause(Map<String, Object> config) {
-    var value = String.valueOf(config.get("pause")).strip().toLowerCase(Locale.ROOT);
-    return Set.of("true", "on", "yes", "1").contains(value);
+    return Mode.of(config).isHandingBack() && !stoppedLeader().equals(Optional.of(member));
   }
 
   /** Whether this is a standby cluster, and no demotion is waiting for its synchronous standbys. */
@@ -208,9 +183,13 @@ public record ClusterRecord(
     return sync.isEmpty() && StandbyCluster.isIn(config);
   }
 
-  /** Whether the members elect their leader. The five methods below name what follows from it. */
+  /** Whether the members elect their leader. The methods below name what follows from it. */
   public boolean hasVoters() {
     return !voters.stores().isEmpty();
+  }
+
+  public Backend backend() {
+    return hasVoters() ? Backend.ELECTION : Backend.ETCD;
   }
 
   /** Whether etcd holds the lease, so that members may run Patroni. */
@@ -298,9 +277,6 @@ public record ClusterRecord(
   }
 
   ClusterRecord resumed() {
-    var changed = new LinkedHashMap<>(config);
-    changed.remove("pause");
-    changed.keySet().removeAll(STOP_KEYS);
-    return withConfig(changed, ttlMs);
+    return withConfig(Mode.resumed(config), ttlMs);
   }
 }

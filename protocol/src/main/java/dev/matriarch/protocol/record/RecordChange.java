@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.record;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
@@ -165,9 +166,6 @@ public sealed interface RecordChange {
     public static final String OVERTAKEN =
         "the cluster has meanwhile continued on a later timeline";
 
-    public static final String NOT_WITH_ETCD =
-        "the data cannot be replaced while the cluster uses etcd";
-
     public Replace {
       holders = List.copyOf(holders);
     }
@@ -190,18 +188,14 @@ public sealed interface RecordChange {
       if (isIn(record)) {
         return Optional.empty();
       }
-      if (!record.hasGenerations()) {
-        return Optional.of(NOT_WITH_ETCD);
-      }
+
       if (StandbyCluster.isIn(record.config())) {
         return Optional.of("the data of a standby cluster cannot be replaced");
       }
       if (replacesUpTo.filter(it -> record.timeline() > it).isPresent()) {
         return Optional.of(OVERTAKEN);
       }
-      return record.isPaused()
-          ? Optional.empty()
-          : Optional.of("the cluster is not paused. Run matriarch pause --wait first.");
+      return Request.ACCEPT_DATA.refusal(record.mode(), record.backend());
     }
 
     @Override

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -159,6 +160,11 @@ public record ClusterReport(
 
   public Optional<Member> member(String name) {
     return members.stream().filter(it -> it.name().equals(name)).findFirst();
+  }
+
+  /** The report does not tell a hand-back from a stop. */
+  public Mode mode() {
+    return stoppedLeader().isPresent() ? Mode.STOPPED : Mode.RUNNING.orPaused(pause);
   }
 
   /** The name of the last leader, if the cluster is stopped. */

@@ -4,13 +4,13 @@ import dev.matriarch.protocol.backup.ArchiveCoverage;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.backup.WalArchive;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -43,14 +43,11 @@ public final class RestoreRules {
 
   /** Why this member cannot restore at all. */
   public static Optional<String> obstacle(NodeView view) {
-    if (view.record().filter(it -> !it.hasGenerations()).isPresent()) {
-      return Optional.of(
-          RecordChange.Replace.NOT_WITH_ETCD
-              + ". Run `matriarch leave-etcd` first, or create a new cluster with `matriarch init"
-              + " --from-backup`.");
-    }
     // Members that are unreachable now may be back by the confirmation.
-    return unconfigured(view).or(() -> AcceptDataPolicy.ofHolder(view).stream().findFirst());
+    return view.record()
+        .flatMap(it -> Request.RESTORE.refusal(it.mode(), it.backend()))
+        .or(() -> unconfigured(view))
+        .or(() -> AcceptDataPolicy.ofHolder(view).stream().findFirst());
   }
 
   public static Optional<String> unconfigured(NodeView view) {

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status;
 
 import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -164,6 +165,11 @@ public record NodeView(
         .map(it -> it.voters().stores().getOrDefault(member.node(), StoreId.UNKNOWN))
         .filter(it -> member.isMute() || it.equals(StoreId.UNKNOWN) || !own.orElse(it).equals(it))
         .isPresent();
+  }
+
+  /** As {@link #pause}, this includes a pause that awaits the bootstrap. */
+  public Mode mode() {
+    return record.map(ClusterRecord::mode).orElse(Mode.RUNNING).orPaused(pause());
   }
 
   /** Maintenance mode. */

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.upgrade;
 
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
@@ -94,9 +95,7 @@ public final class UpgradePolicy {
 
   public static List<String> problems(NodeView view, UpgradePlan plan) {
     var problems = new ArrayList<>(AcceptDataPolicy.beforePause(view, true));
-    if (view.pause()) {
-      problems.add("the cluster is paused. Run `matriarch resume`.");
-    }
+    Request.UPGRADE.refusal(view.mode()).ifPresent(problems::add);
     for (var member : view.allMembers()) {
       var status = view.statusIfReachable(member);
       if (status.isEmpty()) {

@@ -7,12 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.explain.Members;
 import dev.matriarch.protocol.explain.Members.One;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
@@ -76,16 +77,15 @@ class AcceptDataPolicyTest {
     record = record.withConfig(stopped, 5_000);
     assertThat(problems(false)).isEmpty();
 
-    for (var step : HandBack.values()) {
-      var marked = new TreeMap<>(stopped);
-      marked.put(HandBack.KEY, step.text());
-      record = record.withConfig(marked, 5_000);
+    for (var step : List.of(Mode.HANDING_BACK, Mode.HANDED_BACK)) {
+      record = record.withConfig(step.storedIn(stopped, "a"), 5_000);
       var view = view(Optional.empty());
 
-      assertThat(problems(true)).containsExactly(HandBack.REFUSAL);
-      assertThat(AcceptDataPolicy.beforePause(view, true)).containsExactly(HandBack.REFUSAL);
-      assertThat(AcceptDataPolicy.pauseObstacle(view, true)).contains(HandBack.REFUSAL);
-      assertThat(AcceptDataPolicy.ofHolder(view)).containsExactly(HandBack.REFUSAL);
+      assertThat(problems(true)).containsExactly(Request.BEING_HANDED_BACK);
+      assertThat(AcceptDataPolicy.beforePause(view, true))
+          .containsExactly(Request.BEING_HANDED_BACK);
+      assertThat(AcceptDataPolicy.pauseObstacle(view, true)).contains(Request.BEING_HANDED_BACK);
+      assertThat(AcceptDataPolicy.ofHolder(view)).containsExactly(Request.BEING_HANDED_BACK);
     }
   }
 

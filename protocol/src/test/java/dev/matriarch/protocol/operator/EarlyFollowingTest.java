@@ -104,7 +104,6 @@ class EarlyFollowingTest {
             sync,
             SyncMode.QUORUM,
             0,
-            false,
             Optional.empty(),
             true,
             PrimaryDuties.NONE,

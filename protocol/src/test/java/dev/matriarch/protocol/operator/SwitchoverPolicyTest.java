@@ -42,7 +42,7 @@ class SwitchoverPolicyTest {
   private final Map<NodeId, Lsn> confirmed = new HashMap<>();
   private final TreeMap<NodeId, MemberStatus> others = new TreeMap<>();
   private boolean primary = true;
-  private boolean paused;
+
   private boolean promotes = true;
   private Optional<String> storeFailure = Optional.empty();
   private Set<String> logicalSlots = Set.of();
@@ -248,16 +248,6 @@ class SwitchoverPolicyTest {
   }
 
   @Test
-  void whilePausedTheCandidateHasToBeNamed() {
-    streaming(B, WRITTEN);
-    paused = true;
-    assertThat(judge(Kind.SWITCHOVER))
-        .satisfies(
-            refused("Switchover is possible only to a specific candidate in a paused state"));
-    assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
-  }
-
-  @Test
   void theOutcomeIsReportedInPatronisWords() {
     assertThat(OperatorAnswer.done(Kind.SWITCHOVER, B, B).text())
         .isEqualTo("Successfully switched over to \"b\"");
@@ -323,7 +313,6 @@ class SwitchoverPolicyTest {
         sync,
         mode,
         LAG_MAX,
-        paused,
         storeFailure,
         promotes,
         PrimaryDuties.NONE,

@@ -1,10 +1,10 @@
 package dev.matriarch.simulator.election;
 
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.world.Postgres;
-import java.util.TreeMap;
 
 /**
  * Occasionally pauses and resumes the cluster. During a pause the primary may run without a lease,
@@ -47,8 +47,7 @@ final class Pauses {
   /** As {@code matriarch stop-cluster} does. The next resume starts the cluster. */
   void stopCluster(ElectionHost leader) {
     var pause = world.change(true, world.setup.ttlMs());
-    var config = new TreeMap<>(pause.config());
-    config.put(ClusterRecord.STOPPED_LEADER, leader.id.value());
+    var config = Mode.STOPPED.storedIn(pause.config(), leader.id.value());
     leader.agent.ask(new RecordChange.Configure(config, pause.ttlMs()));
     leader.note(() -> "*** an operator stops the cluster");
   }
@@ -105,6 +104,6 @@ final class Pauses {
 
   /** Includes a pause that is configured before the bootstrap. */
   private static boolean isPause(ElectionHost host) {
-    return host.disk.record().filter(it -> ClusterRecord.isPause(it.config())).isPresent();
+    return host.disk.record().filter(it -> Mode.of(it.config()).isPaused()).isPresent();
   }
 }

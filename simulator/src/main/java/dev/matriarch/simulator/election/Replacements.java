@@ -228,7 +228,7 @@ public final class Replacements {
   private static boolean isAboutToStart(NodeState node, Instance instance) {
     return instance instanceof Instance.Stopped
         && !node.isForeign(instance)
-        && node.record().flatMap(ClusterRecord::stoppedLeader).isEmpty()
+        && !node.mode().isStopped()
         && (node.work().stoppedByAgent() || node.restart().isPresent());
   }
 

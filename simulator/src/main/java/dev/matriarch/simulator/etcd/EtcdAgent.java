@@ -150,7 +150,7 @@ final class EtcdAgent extends EtcdMember implements Leadership {
 
   @Override
   boolean knowsPause() {
-    return state.memory().map(EtcdMemory::keys).filter(EtcdWorld::isPaused).isPresent();
+    return state.memory().map(EtcdMemory::keys).filter(it -> it.mode().isPaused()).isPresent();
   }
 
   @Override

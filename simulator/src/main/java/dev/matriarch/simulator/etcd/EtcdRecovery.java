@@ -143,7 +143,7 @@ final class EtcdRecovery {
   }
 
   private Optional<String> missing() {
-    if (EtcdWorld.isPaused(world.service.model.keys())) {
+    if (world.service.model.keys().mode().isPaused()) {
       return resumed();
     }
     if (world.hosts().stream().anyMatch(it -> !it.agent.isUp() || it.agent.paused())) {

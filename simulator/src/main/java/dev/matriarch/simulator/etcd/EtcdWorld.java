@@ -1,8 +1,6 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.Strictness;
@@ -183,9 +181,5 @@ public final class EtcdWorld extends World<EtcdHost> {
     return config.get("ttl") instanceof Long ttl
         ? Optional.of(Duration.ofSeconds(ttl))
         : Optional.empty();
-  }
-
-  static boolean isPaused(EtcdKeys keys) {
-    return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
   }
 }

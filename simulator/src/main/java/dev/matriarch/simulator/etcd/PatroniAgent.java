@@ -118,7 +118,7 @@ final class PatroniAgent extends EtcdMember {
   }
 
   private void act(EtcdKeys keys, long sentUs) {
-    paused = EtcdWorld.isPaused(keys);
+    paused = keys.mode().isPaused();
     if (host.postgres.phase == Postgres.Phase.STOPPED) {
       host.postgres.startStandby();
     }
@@ -237,7 +237,7 @@ final class PatroniAgent extends EtcdMember {
     var postgres = host.postgres;
     if (lease.isEmpty()
         || !postgres.runs()
-        || EtcdWorld.isPaused(keys)
+        || keys.mode().isPaused()
         || isOfAnotherCluster(keys)
         || world.time.nowUs() - heardUs < ttl(keys).toNanos() / 1000
         || !isNamed(keys, host)

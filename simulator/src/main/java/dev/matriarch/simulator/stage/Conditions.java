@@ -1,9 +1,9 @@
 package dev.matriarch.simulator.stage;
 
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.WritePath;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
@@ -67,7 +67,7 @@ public record Conditions(
                 ? tenure
                 : Duration.ZERO)
         .memberSlotsTtl(Duration.ZERO)
-        .pause(ClusterRecord.isPause(config))
+        .pause(Mode.of(config).isPaused())
         .standbyCluster(StandbyCluster.isIn(config) ? Optional.of(SOURCE) : Optional.empty())
         .build();
   }

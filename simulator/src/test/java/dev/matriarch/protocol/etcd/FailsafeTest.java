@@ -12,7 +12,6 @@ import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.MemberKey;
 import dev.matriarch.protocol.etcd.state.FailsafeAnswer;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.StatusBuilder;
 import java.time.Duration;
@@ -71,7 +70,7 @@ class FailsafeTest {
 
   @Test
   void aStoppedClusterKeepsItsMembersListed() {
-    configure(Map.of("failsafe_mode", true, "pause", true, ClusterRecord.STOPPED_LEADER, "a"));
+    configure(Map.of("failsafe_mode", true, "pause", true, "stopped_leader", "a"));
     bench.nodes.remove(c.id);
 
     bench.passes(TTL.multipliedBy(3));

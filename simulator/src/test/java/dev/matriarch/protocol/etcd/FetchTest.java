@@ -14,7 +14,6 @@ import dev.matriarch.protocol.etcd.state.EtcdInput;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
@@ -206,7 +205,7 @@ class FetchTest {
   @Test
   void inAStoppedClusterAForcedCandidateFetchesAndBecomesTheLastLeader() {
     leaderDies(SyncMode.QUORUM);
-    Map<String, Object> stop = Map.of("pause", true, ClusterRecord.STOPPED_LEADER, "a");
+    Map<String, Object> stop = Map.of("pause", true, "stopped_leader", "a");
     var _ = bench.store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Configure(stop))));
     bench.passes(TTL.plus(SECOND));
     assertThat(c.machine.electionView(c.state, bench.now).orders().fenceFor()).isEmpty();
@@ -220,7 +219,7 @@ class FetchTest {
     fencedAt(300, false);
     bench.untilLeads(b);
     assertThat(bench.store.keys().config().value().orElseThrow())
-        .containsEntry(ClusterRecord.STOPPED_LEADER, "b");
+        .containsEntry("stopped_leader", "b");
   }
 
   @Test

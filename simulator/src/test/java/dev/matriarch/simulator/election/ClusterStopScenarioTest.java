@@ -2,11 +2,10 @@ package dev.matriarch.simulator.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.RecordChange;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -105,8 +104,7 @@ class ClusterStopScenarioTest {
     absent.crash(20_000_000);
     if (isMarked) {
       var record = leader.disk.record().orElseThrow();
-      var config = new TreeMap<>(record.config());
-      config.put(HandBack.KEY, HandBack.BEGUN.text());
+      var config = Mode.HANDING_BACK.storedIn(record.config(), leader.id.value());
       leader.agent.ask(new RecordChange.Configure(config, record.ttlMs()));
     }
     pass(world, 5);

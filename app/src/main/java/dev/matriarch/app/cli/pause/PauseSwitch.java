@@ -6,6 +6,8 @@ import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.Dialect;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.io.PrintWriter;
 import java.util.List;
@@ -26,10 +28,8 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
    */
   void turn(List<String> scopes, boolean waits) {
     var current = TargetCluster.settings(agents, scopes);
-    if (agents.cluster().pause() == on) {
-      throw new CliFailure("the cluster is %s paused".formatted(on ? "already" : "not"));
-    }
-    var wanted = TargetCluster.withPause(current, on);
+    CliFailure.ifRefused((on ? Request.PAUSE : Request.RESUME).refusal(agents.cluster().mode()));
+    var wanted = Mode.withPause(current, on);
     var reply = agents.configure(wanted, SettingsChange.version(current));
     if (reply.status() != 200) {
       throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));

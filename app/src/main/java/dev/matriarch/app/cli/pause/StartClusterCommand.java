@@ -8,9 +8,10 @@ import dev.matriarch.app.client.ClusterName;
 import dev.matriarch.app.client.Consent;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.time.Duration;
 import java.util.List;
@@ -45,10 +46,9 @@ public final class StartClusterCommand extends ChangeCommand {
     try (var agents = agents()) {
       var waiting = new Waiting(out(), Optional.of(limit), agents);
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
-      var last = lastLeader(cluster);
-      if (HandBack.in(TargetCluster.settings(agents, List.of())).isPresent()) {
-        throw new CliFailure("could not start the cluster: " + HandBack.REFUSAL);
-      }
+      var mode = TargetCluster.mode(cluster, TargetCluster.settings(agents, List.of()));
+      CliFailure.ifRefused(Request.START.refusal(mode));
+      var last = cluster.stoppedLeader().orElseThrow();
       awaitAgent(agents, last);
       out().println("Cluster %s will be started:".formatted(cluster.scope()));
       out().println("  The last leader, %s, starts PostgreSQL and is the leader.".formatted(last));
@@ -73,16 +73,6 @@ public final class StartClusterCommand extends ChangeCommand {
     return 0;
   }
 
-  private static String lastLeader(ClusterReport cluster) {
-    return cluster
-        .stoppedLeader()
-        .orElseThrow(() ->
-            new CliFailure(
-                cluster.pause()
-                    ? "the cluster is not stopped, but paused. Run `matriarch resume`."
-                    : "the cluster is not stopped. See `matriarch list`."));
-  }
-
   /** The agents would refuse too: that member's PostgreSQL may be running without its agent. */
   private void awaitAgent(AgentClient agents, String last) {
     try {
@@ -101,8 +91,7 @@ public final class StartClusterCommand extends ChangeCommand {
   /** Returns why not yet: an agent that has just started does not vote for {@code ttl}. */
   private static Optional<String> resume(AgentClient agents) {
     var current = TargetCluster.settings(agents, List.of());
-    var reply =
-        agents.configure(TargetCluster.withPause(current, false), SettingsChange.version(current));
+    var reply = agents.configure(Mode.withPause(current, false), SettingsChange.version(current));
     if (reply.status() != 200 && reply.status() != 409 && reply.status() < 500) {
       throw new CliFailure(
           "could not start the cluster: %s (status %d)".formatted(reply.text(), reply.status()));

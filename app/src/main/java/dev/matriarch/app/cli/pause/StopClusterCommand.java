@@ -9,8 +9,9 @@ import dev.matriarch.app.client.Consent;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.util.List;
@@ -44,7 +45,9 @@ public final class StopClusterCommand extends ChangeCommand {
     try (var agents = agents()) {
       var waiting = new Waiting(out(), Optional.of(limit), agents);
       var cluster = TargetCluster.cluster(agents, clusterName.scopes());
-      if (cluster.stoppedLeader().isEmpty()) {
+      var mode = TargetCluster.mode(cluster, TargetCluster.settings(agents, List.of()));
+      CliFailure.ifRefused(Request.STOP.refusal(mode));
+      if (!mode.isStopped()) {
         request(agents, cluster);
       }
       var stopped = waiting.until(agents::members, StopClusterCommand::stillRunning);
@@ -83,13 +86,12 @@ public final class StopClusterCommand extends ChangeCommand {
     out().println("  PostgreSQL stays down, also after a reboot. No data is deleted.");
     consent.require("Stop the cluster?", "nothing was changed.", out());
     // The agents could not tell the new key from a leftover one, and would drop it.
-    if (ClusterRecord.hasLeftoverStop(current)) {
-      configure(agents, current, TargetCluster.withPause(current, false));
+    var cleaned = Mode.withoutLeftovers(current);
+    if (!cleaned.equals(current)) {
+      configure(agents, current, cleaned);
       current = TargetCluster.settings(agents, List.of());
     }
-    var wanted = TargetCluster.withPause(current, true);
-    wanted.put(ClusterRecord.STOPPED_LEADER, leader.name());
-    configure(agents, current, wanted);
+    configure(agents, current, Mode.STOPPED.storedIn(current, leader.name()));
   }
 
   private static void configure(

@@ -4,6 +4,7 @@ import dev.matriarch.app.client.ChangeCommand;
 import dev.matriarch.app.client.ClusterName;
 import dev.matriarch.app.client.Consent;
 import dev.matriarch.app.client.ScheduleOption;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.util.Optional;
 import java.util.function.Function;
@@ -42,7 +43,8 @@ public final class SwitchoverCommand extends ChangeCommand {
     Function<ClusterReport, Optional<String>> later =
         cluster ->
             dialect().isPatroni()
-                ? schedule.asked(question, consent.isForced(), cluster, out())
+                ? schedule.asked(
+                    Request.SCHEDULE_SWITCHOVER, question, consent.isForced(), cluster, out())
                 : given;
     try (var agents = agents()) {
       new SwitchoverDialog(SwitchoverDialog.Action.SWITCHOVER, agents, dialect(), out(), consent)

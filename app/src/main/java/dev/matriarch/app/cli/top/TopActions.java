@@ -8,6 +8,7 @@ import dev.matriarch.app.client.Connection;
 import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.http.status.Overview;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.time.Duration;
 import java.util.List;
@@ -125,7 +126,7 @@ final class TopActions {
           var settings = TargetCluster.settings(agents, List.of());
           var reply =
               agents.configure(
-                  TargetCluster.withPause(settings, !isPaused), SettingsChange.version(settings));
+                  Mode.withPause(settings, !isPaused), SettingsChange.version(settings));
           return reply.status() == 200
               ? new Reply(200, isPaused ? "the cluster is resumed" : "the cluster is paused")
               : reply;

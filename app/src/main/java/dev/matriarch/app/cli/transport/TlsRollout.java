@@ -6,6 +6,7 @@ import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.app.doctor.MemberAgents;
 import dev.matriarch.app.doctor.MemberAgents.Agent;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.operator.AgentRolloutRules;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
@@ -68,7 +69,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
 
   private void pause(boolean on) {
     var current = TargetCluster.settings(agents.client(), List.of());
-    var wanted = TargetCluster.withPause(current, on);
+    var wanted = Mode.withPause(current, on);
     var reply = agents.client().configure(wanted, SettingsChange.version(current));
     if (reply.status() != 200) {
       throw new CliFailure(

@@ -15,12 +15,11 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
-import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.HandBack;
+import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -31,9 +30,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code hand-back}: ends this host's membership. The cluster can be started until it has the
- * {@link HandBack} mark. Then the agent's configuration file is renamed, and all later steps can be
- * repeated without an agent.
+ * {@code hand-back}: ends this host's membership. The cluster can be started until it has the mark
+ * {@link Mode#HANDING_BACK}. Then the agent's configuration file is renamed, and all later steps
+ * can be repeated without an agent.
  */
 @Command(
     name = "hand-back",
@@ -108,15 +107,14 @@ public final class HandBackCommand implements Callable<Integer> {
     try (var agents = agents()) {
       var scopes = List.of(settings.scope());
       var cluster = TargetCluster.cluster(agents, scopes);
-      if (cluster.stoppedLeader().isEmpty()) {
-        throw new CliFailure("the cluster is not stopped. Run `matriarch stop-cluster` first.");
-      }
-      cluster.members().forEach(HandBackCommand::requireIdle);
       var config = TargetCluster.settings(agents, scopes);
+      var mode = TargetCluster.mode(cluster, config);
+      CliFailure.ifRefused(Request.HAND_BACK.refusal(mode));
+      cluster.members().forEach(HandBackCommand::requireIdle);
       var dynamic = DynamicSettingsReader.read(config).settings();
-      var mark = HandBack.in(config);
-      server.ifPresent(it -> it.prepare(cluster, dynamic, mark.isPresent()));
-      if (!mark.equals(Optional.of(HandBack.CONFIRMED))) {
+
+      server.ifPresent(it -> it.prepare(cluster, dynamic, mode.isHandingBack()));
+      if (mode != Mode.HANDED_BACK) {
         planMark(cluster);
       }
       if (dynamic.standbyCluster().isPresent()) {
@@ -147,7 +145,7 @@ public final class HandBackCommand implements Callable<Integer> {
     var leader = cluster.stoppedLeader().orElseThrow();
     if (cluster.member(leader).filter(ClusterReport.Member::isRunning).isPresent()) {
       throw new CliFailure(
-          "PostgreSQL is still running on %s. Run `matriarch stop-cluster` first."
+          "PostgreSQL is still running on %s. Wait until its agent has stopped it."
               .formatted(leader));
     }
     plan.announce(
@@ -159,23 +157,22 @@ public final class HandBackCommand implements Callable<Integer> {
         .forEach(plan::announce);
     plan.add(() -> {
       try (var agents = agents()) {
-        Stream.of(HandBack.values()).forEach(it -> mark(agents, leader, it));
+        mark(agents, leader, Mode.HANDING_BACK);
+        mark(agents, leader, Mode.HANDED_BACK);
       }
     });
   }
 
   /** The first step ends all failovers, so the second sees the final leader. */
-  private static void mark(AgentClient agents, String leader, HandBack step) {
+  private static void mark(AgentClient agents, String leader, Mode step) {
     var current = TargetCluster.settings(agents, List.of());
     if (!agents.cluster().stoppedLeader().equals(Optional.of(leader))) {
       throw new CliFailure("the cluster has changed since the plan was made.");
     }
-    if (HandBack.in(current).filter(it -> it.compareTo(step) >= 0).isPresent()) {
+    if (Mode.of(current).includes(step)) {
       return;
     }
-    var wanted = new LinkedHashMap<>(current);
-    wanted.put(ClusterRecord.STOPPED_LEADER, leader);
-    wanted.put(HandBack.KEY, step.text());
+    var wanted = step.storedIn(current, leader);
     var reply = agents.configure(wanted, SettingsChange.version(current));
     if (reply.status() != 200) {
       throw new CliFailure(
@@ -183,7 +180,7 @@ public final class HandBackCommand implements Callable<Integer> {
               .formatted(
                   reply.text(),
                   reply.status(),
-                  HandBack.in(current).isPresent()
+                  Mode.of(current).isHandingBack()
                       ? "If there is no leader, run `matriarch failover --candidate %s`."
                           .formatted(leader)
                       : "If there is no leader, run `matriarch start-cluster`, and stop the cluster"

@@ -7,7 +7,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.conf.HostBoundParameters;
-import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
 import dev.matriarch.protocol.sync.Strictness;
@@ -52,8 +52,8 @@ final class CarriedConfiguration {
         Quantity.truth(parameters.getOrDefault("ssl", false)).orElse(false)
             || !old.security().equals(Security.OFF);
 
-    List.of("pause", "maintenance", "standby_cluster").forEach(config::remove);
-    ClusterRecord.STOP_KEYS.forEach(config::remove);
+    config.keySet().retainAll(Mode.resumed(config).keySet());
+    List.of("maintenance", "standby_cluster").forEach(config::remove);
     postgresql.remove("recovery_conf");
     fitReplication(old, members);
     fitParameters(parameters);

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.etcd.key;
 
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import java.util.List;
@@ -47,5 +48,10 @@ public record EtcdKeys(
         Entry.absent(),
         Entry.absent(),
         Entry.absent());
+  }
+
+  /** The mode that the dynamic configuration asks for. */
+  public Mode mode() {
+    return config.value().map(Mode::of).orElse(Mode.RUNNING);
   }
 }

@@ -5,11 +5,10 @@ import dev.matriarch.protocol.etcd.key.LeaderKey;
 import dev.matriarch.protocol.etcd.key.LeavingKey;
 import dev.matriarch.protocol.etcd.key.MemberKey;
 import dev.matriarch.protocol.etcd.key.SyncKey;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -60,9 +59,11 @@ final class InvitationRules {
           "a base backup or pg_rewind is in progress on %s. Wait until replication has started."
               .formatted(copied));
     }
-    if (ClusterRecord.isPause(keys.config().value().orElse(Map.of()))
-        || keys.members().values().stream().anyMatch(it -> it.status().paused())) {
-      return Optional.of("the cluster is paused. Resume it first.");
+    // A member that has not heard of a resume may still run its primary without a lease.
+    var isInPause = keys.members().values().stream().anyMatch(it -> it.status().paused());
+    var refusal = Request.LEAVE_ETCD.refusal(keys.mode().orPaused(isInPause));
+    if (refusal.isPresent()) {
+      return refusal;
     }
     if (keys.failover()
         .value()

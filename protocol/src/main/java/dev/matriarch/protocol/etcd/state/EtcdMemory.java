@@ -5,7 +5,6 @@ import dev.matriarch.protocol.etcd.key.LeaderKey;
 import dev.matriarch.protocol.etcd.key.StatusKey;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.FailoverSummary;
 import dev.matriarch.protocol.status.MemberStatus;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -69,7 +68,8 @@ public record EtcdMemory(
         newer.status().modified() != keys.status().modified()
             || newer.leader().map(LeaderKey::created).stream()
                 .anyMatch(it -> lastLeader.filter(old -> old.created() == it).isEmpty())
-            || (isPaused(keys) && !isPaused(newer)); // let a running primary reacquire the key
+            || (keys.mode().isPaused()
+                && !newer.mode().isPaused()); // let a running primary reacquire the key
     var known = new HashMap<>(knownMembers);
     if (newer.leader().isPresent()) {
       // After a restart of its agent, the leader's member key can expire before the leader key.
@@ -158,10 +158,6 @@ public record EtcdMemory(
     var all = new HashMap<NodeId, Long>();
     keys.members().forEach((node, key) -> all.put(node, key.lease()));
     return all;
-  }
-
-  private static boolean isPaused(EtcdKeys keys) {
-    return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
   }
 
   private static int timeline(EtcdKeys keys) {

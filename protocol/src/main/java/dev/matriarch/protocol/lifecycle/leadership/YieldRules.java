@@ -55,7 +55,7 @@ public final class YieldRules {
     var node = turn.node();
     var before = turn.yielding;
     var headStartEnd =
-        node.leader().isPresent() || node.isClusterStopped()
+        node.leader().isPresent() || node.mode().isStopped()
             ? Optional.<Duration>empty()
             : before.headStartEnd().or(() -> Optional.of(endOfHeadStart(turn, node)));
     var isOver =

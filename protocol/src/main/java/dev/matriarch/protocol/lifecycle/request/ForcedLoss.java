@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.request;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
@@ -60,7 +61,7 @@ final class ForcedLoss {
    * fetch from it. A stopped cluster starts its servers for an election.
    */
   private static Optional<OperatorAnswer> keptDown(NodeState candidate) {
-    if (!candidate.isPaused() || candidate.isClusterStopped()) {
+    if (candidate.mode() != Mode.PAUSED) {
       return Optional.empty();
     }
     return holders(candidate).stream()

@@ -5,9 +5,9 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
-import dev.matriarch.protocol.lifecycle.stop.ClusterStopRules;
 import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
+import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -25,9 +25,9 @@ public final class RestartRules {
   private RestartRules() {}
 
   public static void asked(NodeTurn turn, NodeInput.RestartAsked asked) {
-    if (turn.node().isClusterStopped()) {
-      failed(ClusterStopRules.STOPPED + ". To start it, run: matriarch start-cluster")
-          .ifPresent(it -> turn.emitLast(new NodeEffect.Answer(asked.id(), it)));
+    var refusal = Request.RESTART.refusal(turn.node().mode()).flatMap(RestartRules::failed);
+    if (refusal.isPresent()) {
+      turn.emitLast(new NodeEffect.Answer(asked.id(), refusal.get()));
       return;
     }
     var started = turn.postgres.status().map(InstanceStatus::startedAt);

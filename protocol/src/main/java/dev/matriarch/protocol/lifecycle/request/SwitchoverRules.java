@@ -26,7 +26,6 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.prewarm.PrewarmRules;
-import dev.matriarch.protocol.record.HandBack;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.failover.Warmth;
@@ -72,12 +71,11 @@ public final class SwitchoverRules {
     var self = node.self();
     Consumer<OperatorAnswer> refuse = it -> turn.emitLast(new NodeEffect.Answer(asked.id(), it));
     var replacing = request.forced().filter(_ -> WriteRules.remainsWithoutCommits(node, turn.now));
+    var byMode = node.record().flatMap(it -> SwitchoverPolicy.modeRefusal(request, it));
     if (node.switchover().isPresent()) {
       refuse.accept(OperatorAnswer.busy());
-    } else if (node.record()
-        .filter(it -> it.isHandedBack() || it.excludesAsLeader(request.candidate().orElse(self)))
-        .isPresent()) {
-      refuse.accept(OperatorAnswer.notPossible(HandBack.REFUSAL));
+    } else if (byMode.isPresent()) {
+      refuse.accept(OperatorAnswer.notPossible(byMode.get()));
     } else if (asked.elsewhere()) {
       start(turn, asked, request.candidate().orElse(self), SwitchoverStep.THROUGH_ETCD);
     } else if (node.leader().isEmpty() && request.forced().equals(Optional.of(self))) {
@@ -440,7 +438,6 @@ public final class SwitchoverRules {
         node.syncSet(),
         node.dynamic().synchronous().mode(),
         node.dynamic().maximumLagOnFailoverBytes(),
-        node.dynamic().pause(),
         node.readings().storeFailure(),
         !node.followsSource(),
         DutyRules.of(node),

@@ -32,6 +32,7 @@ import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.lifecycle.state.server.Work;
 import dev.matriarch.protocol.lifecycle.state.server.Yielding;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.model.Tags;
@@ -233,13 +234,12 @@ public record NodeState(
         || work.busy().filter(Operation::rebuildsData).isPresent();
   }
 
-  public boolean isPaused() {
-    return record().filter(ClusterRecord::isPaused).isPresent();
+  public Mode mode() {
+    return record().map(ClusterRecord::mode).orElse(Mode.RUNNING);
   }
 
-  /** Whether the whole cluster is stopped, which is a kind of pause. */
-  public boolean isClusterStopped() {
-    return record().flatMap(ClusterRecord::stoppedLeader).isPresent();
+  public boolean isPaused() {
+    return mode().isPaused();
   }
 
   public boolean isInMaintenance() {

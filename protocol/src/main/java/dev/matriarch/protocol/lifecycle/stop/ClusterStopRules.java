@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.stop;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
@@ -16,17 +17,18 @@ import java.util.Optional;
  * paused too, so the voters elect no other leader, and safety does not depend on these rules.
  */
 public final class ClusterStopRules {
-  public static final String STOPPED = "the cluster is stopped";
+  private static final String STOPPED = "the cluster is stopped";
 
   private ClusterStopRules() {}
 
   public static Decision restrict(NodeState node, HaView view, Decision intended) {
-    if (!node.isClusterStopped() || view.busy().isPresent() || node.isForeign(view.instance())) {
+    if (!node.mode().isStopped() || view.busy().isPresent() || node.isForeign(view.instance())) {
       return intended;
     }
     // With etcd, the agent of a new adoption finds the old configuration, and a serving primary.
     var record = node.record().orElseThrow();
-    if (record.isHandedBack() && (view.instance().runsAsPrimary() || view.instance().isDown())) {
+    if (node.mode() == Mode.HANDED_BACK
+        && (view.instance().runsAsPrimary() || view.instance().isDown())) {
       return new Decision.Stay("the cluster has been handed back");
     }
     // An operator can replace a lost leader. The new one is stopped once it has been promoted.
@@ -54,7 +56,7 @@ public final class ClusterStopRules {
 
   /** Whether a forced election has to wait for the candidate's server, which is being started. */
   public static boolean delaysElection(NodeState node) {
-    return node.isClusterStopped()
+    return node.mode().isStopped()
         && node.reported().local().filter(LocalPostgres::promotable).isEmpty();
   }
 

@@ -59,9 +59,16 @@ final class OrderRules {
       EtcdMemory memory,
       Duration now) {
     var keys = memory.keys();
+    // A pause has no automatic failover, but the successor of a switchover needs the same proof.
+    var isSwitchover =
+        keys.failover()
+            .value()
+            .filter(it -> it.leader().isPresent() && it.member().isPresent())
+            .filter(it -> it.scheduledAt().isEmpty())
+            .isPresent();
     var mayConfirm =
         SyncKeys.set(keys.sync()).isPresent()
-            && !keys.mode().isPaused()
+            && (!keys.mode().isPaused() || isSwitchover)
             && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
     // In a stopped cluster, only a fence starts the servers from which a forced candidate fetches.
     var providesWal =

@@ -13,6 +13,7 @@ import dev.matriarch.simulator.stage.Stage;
 import dev.matriarch.simulator.world.CandidateDrill;
 import dev.matriarch.simulator.world.Clients;
 import dev.matriarch.simulator.world.DutyFaults;
+import dev.matriarch.simulator.world.ModeDrill;
 import dev.matriarch.simulator.world.Slots;
 import dev.matriarch.simulator.world.World;
 import java.util.Arrays;
@@ -112,6 +113,8 @@ public final class SimulationRun {
       world.clients.end();
       if (drillsCandidates && !world.injectsFaults) {
         world.drillCandidates();
+      } else if (ModeDrill.isIn(seed) && world.mutation == Mutation.NONE && !world.injectsFaults) {
+        world.handBack();
       }
     } catch (RuntimeException e) {
       var kind =

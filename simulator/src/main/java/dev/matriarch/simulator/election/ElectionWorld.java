@@ -27,6 +27,7 @@ import dev.matriarch.simulator.text.StateText;
 import dev.matriarch.simulator.world.CandidateDrill;
 import dev.matriarch.simulator.world.Cascades;
 import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.ModeDrill;
 import dev.matriarch.simulator.world.SourceCluster;
 import dev.matriarch.simulator.world.StandbyDrill;
 import dev.matriarch.simulator.world.World;
@@ -145,6 +146,12 @@ public final class ElectionWorld extends World<ElectionHost> {
   @Override
   public void drillCandidates() {
     new CandidateDrill(this, new DrilledCluster(this)).run();
+  }
+
+  @Override
+  public void handBack() {
+    pauses.areWanted = true;
+    new ModeDrill(this, new DrilledCluster(this)).handBack();
   }
 
   /** A randomly chosen synchronous set may never have enough members for a demotion. */

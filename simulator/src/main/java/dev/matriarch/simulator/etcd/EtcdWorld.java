@@ -16,6 +16,7 @@ import dev.matriarch.simulator.world.CandidateDrill;
 import dev.matriarch.simulator.world.Cascades;
 import dev.matriarch.simulator.world.Clients;
 import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.ModeDrill;
 import dev.matriarch.simulator.world.Slots;
 import dev.matriarch.simulator.world.StandbyDrill;
 import dev.matriarch.simulator.world.World;
@@ -125,6 +126,13 @@ public final class EtcdWorld extends World<EtcdHost> {
   public void drillCandidates() {
     if (!leaves) { // a member may have been left behind
       new CandidateDrill(this, new DrilledCluster(this)).run();
+    }
+  }
+
+  @Override
+  public void handBack() {
+    if (off.isEmpty() && !leaves && setup.patroni() == 0) { // as for a pause
+      new ModeDrill(this, new DrilledCluster(this)).handBack();
     }
   }
 

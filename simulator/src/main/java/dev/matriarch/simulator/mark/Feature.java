@@ -9,6 +9,7 @@ public enum Feature {
   SWITCHOVER("switchover", Scope.BOTH, Mark.SUCCESSOR_WON, EtcdMark.SUCCESSOR_WON),
   MANUAL_FAILOVER("manual failover", Scope.BOTH, Mark.FORCED, EtcdMark.FORCED),
   PAUSE("pause", Scope.BOTH, Mark.PAUSED, EtcdMark.PAUSED),
+  HAND_BACK("hand-back", Scope.BOTH, Mark.HANDED_BACK),
   CASCADES("cascading replication", Scope.BOTH, Mark.CASCADED),
   STANDBY_CLUSTER("standby cluster", Scope.BOTH, Mark.FOLLOWED_A_SOURCE),
   SLOTS("replication slots", Scope.BOTH, SlotMark.CONSUMER_SERVED),

@@ -67,6 +67,9 @@ public abstract class World<H extends Host> {
   /** After a run that has ended with a healthy cluster: runs the {@link CandidateDrill}. */
   public abstract void drillCandidates();
 
+  /** After a run that has ended with a healthy cluster: runs {@link ModeDrill#handBack}. */
+  public abstract void handBack();
+
   /** The dynamic configuration of a new cluster. */
   public abstract Map<String, Object> bootstrapConfig();
 

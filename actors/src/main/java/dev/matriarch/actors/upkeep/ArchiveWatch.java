@@ -141,11 +141,10 @@ public final class ArchiveWatch {
           new Duties(
               !ArchiverSuccession.awaitsPredecessor(node.members().all().values(), age),
               node.servesAsLeader() && age.compareTo(ArchiverSuccession.SWITCH_AFTER) >= 0);
-      var round =
-          primary
-              .filter(it -> age.compareTo(NEW_FOR) < 0 && hasInheritedSegments(it))
-              .map(_ -> now.dividedBy(WHILE_INHERITED));
-      checks.run(List.of(round, duties), now, () -> check(primary, backup, duties));
+      if (age.compareTo(NEW_FOR) < 0 && primary.filter(this::hasInheritedSegments).isPresent()) {
+        checks.hurry(WHILE_INHERITED);
+      }
+      checks.run(duties, now, () -> check(primary, backup, duties));
     }
   }
 

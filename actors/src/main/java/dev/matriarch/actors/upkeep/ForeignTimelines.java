@@ -102,7 +102,7 @@ public final class ForeignTimelines implements AutoCloseable {
                             record.timeline(),
                             node.servesAsLeader())));
     subject.ifPresentOrElse(
-        it -> checks.run(asked.size(), now, () -> check(it)), () -> checks.suspend(now));
+        it -> checks.run(Set.copyOf(asked), now, () -> check(it)), () -> checks.suspend(now));
     problems.report(
         ConditionCode.FOREIGN_TIMELINE,
         "foreign timeline",

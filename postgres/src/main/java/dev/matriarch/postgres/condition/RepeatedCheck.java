@@ -4,6 +4,8 @@ import dev.matriarch.config.source.Secrets;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.protocol.condition.ConditionCode;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
@@ -113,6 +115,11 @@ public final class RepeatedCheck {
       result = Optional.of(new FutureTask<>(check));
       task = Optional.of(BackgroundTask.start(name, result.get()));
     }
+  }
+
+  /** Makes the next run due at most {@code interval} after the start of the last one. */
+  public void hurry(Duration interval) {
+    dueAt = Collections.min(List.of(dueAt, startedAt.plus(interval)));
   }
 
   private void ended(FutureTask<Optional<String>> run, Duration now) {

@@ -353,10 +353,7 @@ public final class Node {
             Election.Deliver::message);
         yield Behaviors.same();
       }
-      case Reloaded() -> {
-        host.ifPresent(it -> it.resources().reloadDue().set(true));
-        yield pass(new Supervisor.Task(NodeTask.CONFIGURE));
-      }
+      case Reloaded() -> pass(new Supervisor.Task(NodeTask.CONFIGURE));
       case IsIdle(var replyTo) -> pass(new Supervisor.IsIdle(replyTo));
       case PostgresLeft _, StopTimedOut(), NoLeaderElected() -> Behaviors.same();
     };

@@ -329,7 +329,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         server.filter(it -> it.writes().isConnected()).isPresent(),
         publisher.storeFailure(),
         server.map(LocalServer::duties).orElse(PrimaryDuties.NONE),
-        server.map(LocalServer::archivedTimeline).orElse(0));
+        server.map(LocalServer::archivedTimeline).orElse(0),
+        server.flatMap(LocalServer::repositoryCommand));
   }
 
   private void tell(NodeEffect.OnElection request) {

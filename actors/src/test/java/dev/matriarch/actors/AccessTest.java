@@ -17,7 +17,6 @@ import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.state.NodeTask;
-import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.nio.file.Files;
@@ -133,11 +132,8 @@ class AccessTest {
     assertThat(first).hasSize(1);
 
     makeServerCertificate();
-    assertThat(host.postgres.configure(dynamic(tls), RestoreLimit.NONE))
-        .isEqualTo(new Outcome.Done("unchanged"));
     assertThat(ServedCertificates.of(host.endpoint())).isEqualTo(first);
 
-    host.postgres.resources().reloadDue().set(true);
     configure(tls);
     assertThat(ServedCertificates.of(host.endpoint())).hasSize(1).isNotEqualTo(first);
   }

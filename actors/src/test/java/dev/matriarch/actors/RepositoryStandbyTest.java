@@ -143,7 +143,7 @@ class RepositoryStandbyTest {
       a.host.query("SELECT pg_switch_wal()");
       TestHost.eventually("the archiver hangs", () -> transfers(a, Spool.PUSH));
       var loaded = a.host.query("SELECT pg_conf_load_time()");
-      a.host.postgres.resources().reloadDue().set(true);
+
       a.supervisor.tell(new Supervisor.Task(NodeTask.CONFIGURE));
       TestHost.eventually(
           "the reload", () -> !a.host.answers("SELECT pg_conf_load_time()", loaded));

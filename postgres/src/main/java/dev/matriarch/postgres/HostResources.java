@@ -12,6 +12,7 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.settings.Collations;
 import dev.matriarch.protocol.status.backup.RestoreTestReport;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
@@ -30,8 +32,7 @@ import java.util.function.Supplier;
  * @param syncSetting writes {@code synchronous_standby_names}
  * @param generation the data generation in the newest local cluster record
  * @param feed present while the standby needs the backup repository
- * @param reloadDue PostgreSQL needs a reload even if no file changes: an operator has requested
- *     one, or a failed attempt or the previous agent may have written files without one
+ * @param revision of the files that the current operation writes; see {@link LoadedFiles}
  * @param repositoryWasRead a command has read the backup repository, and may have found what the
  *     leader's report does not show yet
  * @param restoredCopy the condition for the copy of a restore
@@ -49,7 +50,7 @@ public record HostResources(
     SlotFiles slotFiles,
     Latest<Optional<Generation>> generation,
     Latest<Optional<RepositoryFeed>> feed,
-    AtomicBoolean reloadDue,
+    AtomicLong revision,
     AtomicBoolean repositoryWasRead,
     Latest<Optional<Condition>> restoredCopy,
     Latest<Optional<String>> bootstrapActivity,
@@ -78,7 +79,7 @@ public record HostResources(
         new SlotFiles(settings.dataDir()),
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),
-        new AtomicBoolean(true),
+        new AtomicLong(),
         new AtomicBoolean(),
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),

@@ -25,7 +25,6 @@ import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.RunningPostmaster;
-import dev.matriarch.postgres.process.UpstreamReload;
 import dev.matriarch.postgres.wal.ArchivedRanges;
 import dev.matriarch.postgres.wal.BacklogStart;
 import dev.matriarch.postgres.wal.KeptWalFiles;
@@ -92,7 +91,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         resources.syncSetting(),
         resources.members(),
         resources.feed().get(),
-        unarchivedWal());
+        unarchivedWal(),
+        resources.revision().get());
   }
 
   public Path dataDir() {
@@ -359,8 +359,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   /**
    * Points the running standby to another upstream.
    *
-   * @param begins the upstream is just starting a new timeline; see {@link
-   *     ServerFiles#WAL_INIT_ZERO}
+   * @param begins the upstream is just starting a new timeline; see {@link PgConf#WAL_INIT_ZERO}
    */
   public Outcome follow(DynamicSettings dynamic, Upstream upstream, boolean begins) {
     return follow(dynamic, upstream, new UpstreamConnection(this).applicationName(dynamic), begins);
@@ -373,18 +372,11 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   private Outcome follow(DynamicSettings dynamic, Upstream upstream, String name, boolean begins) {
     return withTools(tools -> {
       var role = new UpstreamConnection(this).role(tools, dynamic, Optional.of(upstream), name);
-      var conf = new PgConf(ConfLocation.of(settings()), tools.binaries().version());
-      var before = conf.upstreamSetting();
       var written =
           begins
               ? files().writeToBegin(tools, dynamic, role)
               : files().write(tools, dynamic, role, false);
-      if (written instanceof Outcome.Failed) {
-        return written;
-      }
-      return before.isPresent() && !before.equals(conf.upstreamSetting())
-          ? new UpstreamReload(dataDir()).run()
-          : new PgReload(dataDir()).run();
+      return written instanceof Outcome.Failed ? written : new PgReload(dataDir()).run();
     });
   }
 
@@ -394,12 +386,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
    * @param limit restricts a standby's {@code restore_command}
    */
   public Outcome configure(DynamicSettings dynamic, RestoreLimit limit) {
-    var isDue = resources.reloadDue().getAndSet(false);
-    var outcome = withTools(tools -> files().configure(tools, dynamic, limit, isDue));
-    if (outcome instanceof Outcome.Failed) {
-      resources.reloadDue().set(true);
-    }
-    return outcome;
+    return withTools(tools -> files().configure(tools, dynamic, limit));
   }
 
   public StandbyFence.Target fencePlace(Tools tools) {

@@ -52,7 +52,8 @@ public record ProfileQuery(PostgresHost host) {
                   OR s.name = 'shared_preload_libraries' AND s.setting <> coalesce(f.setting, ''))::text
       FROM pg_settings s LEFT JOIN f ON f.name = lower(s.name)
       WHERE context <> 'internal' AND s.name NOT LIKE '%.%'
-      UNION ALL SELECT name, setting, 'string', 'false' FROM f WHERE name LIKE '%.%'
+      UNION ALL SELECT name, setting, 'string', 'false' FROM f
+      WHERE name LIKE '%.%' AND name NOT LIKE 'matriarch.%'
       """;
 
   private static final String RULES =

@@ -32,6 +32,7 @@ import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.postgres.sync.SyncVersions;
 import dev.matriarch.postgres.wal.UnarchivedWal;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.SyncMode;
@@ -57,10 +58,8 @@ public record ServerFiles(
     SyncSettingWriter syncSetting,
     MemberAddresses members,
     Optional<RepositoryFeed> feed,
-    UnarchivedWal unarchived) {
-  /** Turned off while a standby creates the first WAL segment of a new timeline, to save time. */
-  public static final String WAL_INIT_ZERO = "wal_init_zero";
-
+    UnarchivedWal unarchived,
+    long revision) {
   private static final Set<String> ON_COMMAND_LINE =
       Set.of(
           "listen_addresses",
@@ -88,9 +87,10 @@ public record ServerFiles(
   /** As {@code write}, for a running standby whose new upstream is just starting a timeline. */
   Outcome writeToBegin(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     var parameters = parameters(tools, dynamic, role);
-    if (!new PgConf(ConfLocation.of(settings), tools.binaries().version())
-        .isOperators(WAL_INIT_ZERO)) {
-      parameters.putIfAbsent(WAL_INIT_ZERO, "off");
+    var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
+    if (!conf.isOperators(PgConf.WAL_INIT_ZERO) && !parameters.containsKey(PgConf.WAL_INIT_ZERO)) {
+      parameters.put(PgConf.WAL_INIT_ZERO, "off");
+      parameters.put(LoadedFiles.SKIPS_ZERO_FILL, "on");
     }
     return write(tools, dynamic, parameters, role, false);
   }
@@ -113,24 +113,24 @@ public record ServerFiles(
             writeHba(tools, conf, dynamic, isNew),
             conf.writeIdent(settings.pgIdent()),
             conf.keepCopies());
+    return failure(results).orElse(new Outcome.Done("configured"));
+  }
+
+  private static Optional<Outcome> failure(List<PgConf.Result> results) {
     for (var result : results) {
       if (result instanceof PgConf.Result.NotWritten(var reason)) {
-        return new Outcome.Failed(reason);
+        return Optional.of(new Outcome.Failed(reason));
       }
     }
-    return new Outcome.Done("configured");
+    return Optional.empty();
   }
 
   private Outcome writePasswords() {
     return PgPass.write(settings);
   }
 
-  /**
-   * Writes the files of a running server, and reloads it if one has changed.
-   *
-   * @param isDue forces the reload; see {@link HostResources#reloadDue}
-   */
-  Outcome configure(Tools tools, DynamicSettings dynamic, RestoreLimit limit, boolean isDue) {
+  /** Writes the files of a running server, and reloads it. */
+  Outcome configure(Tools tools, DynamicSettings dynamic, RestoreLimit limit) {
     if (writePasswords() instanceof Outcome.Failed failed) {
       return failed;
     }
@@ -149,16 +149,7 @@ public record ServerFiles(
                 Optional.of(PgConnection.local(settings))),
             conf.writeIdent(settings.pgIdent()),
             conf.keepCopies());
-    var changed = isDue;
-    for (var result : results) {
-      switch (result) {
-        case PgConf.Result.NotWritten(var reason) -> {
-          return new Outcome.Failed(reason);
-        }
-        case PgConf.Result.Written(var its) -> changed |= its;
-      }
-    }
-    return changed ? new PgReload(settings.dataDir()).run() : new Outcome.Done("unchanged");
+    return failure(results).orElseGet(new PgReload(settings.dataDir())::run);
   }
 
   /**
@@ -223,7 +214,9 @@ public record ServerFiles(
         .forConfiguration()
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
     parameters.putAll(new HostSizing(agent, dynamic).parameters());
+    parameters.put(LoadedFiles.REVISION, Long.toString(revision));
     if (unarchived.mayHaveLinks()) {
+      parameters.put(LoadedFiles.KEEPS_SEGMENTS, "on");
       parameters.put(UnarchivedWal.WAL_RECYCLE, "off");
     }
     if (holdsConsumers(dynamic, conf)) {

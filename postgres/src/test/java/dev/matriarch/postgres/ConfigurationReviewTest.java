@@ -114,29 +114,6 @@ class ConfigurationReviewTest {
     TestHost.eventually("the new value", () -> host.answers("SHOW work_mem", "8MB"));
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void whatAFailedAttemptHasWrittenIsLoadedAfterTheNext(boolean byNewAgent) throws Exception {
-    var value = byNewAgent ? "11MB" : "12MB";
-    var dynamic = dynamic(Map.of("work_mem", value), HBA);
-    var changedHba = List.of(HBA.getFirst(), "host all all 192.0.2.1/32 reject");
-    var obstacle = obstruct("pg_hba.conf");
-    assertThat(
-            host.postgres.configure(
-                dynamic(Map.of("work_mem", value), changedHba), RestoreLimit.NONE))
-        .isInstanceOf(Outcome.Failed.class);
-    Files.delete(obstacle);
-
-    var agent =
-        byNewAgent
-            ? new PostgresHost(
-                () -> host.agent, HostResources.of(() -> host.agent, Path.of("/bin/true")))
-            : host.postgres;
-    PgFixture.assertDone(agent.configure(dynamic, RestoreLimit.NONE));
-
-    TestHost.eventually("the new value", () -> host.answers("SHOW work_mem", value));
-  }
-
   @Test
   void aFailureToAddTheAgentsLinesToTheOperatorsFileIsNoSuccess() throws Exception {
     var file = Files.write(host.dataDir().resolve("pg_hba.conf"), HBA);

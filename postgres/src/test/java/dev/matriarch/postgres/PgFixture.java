@@ -149,8 +149,12 @@ public final class PgFixture implements AutoCloseable {
     var timeline = upstream.timeline();
     eventually(() ->
         standby.status().role() instanceof InstanceStatus.Standby role
-            && role.following(upstream.endpoint(), timeline)
-                instanceof InstanceStatus.Following.Yes);
+            && role.isStreaming()
+            && role.walReceiver()
+                .filter(it ->
+                    it.sender().equals(Optional.of(upstream.endpoint()))
+                        && it.timeline() == timeline)
+                .isPresent());
   }
 
   public static void eventually(Callable<Boolean> condition) throws Exception {

@@ -8,6 +8,7 @@ import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.data.Rewind;
 import dev.matriarch.postgres.data.RewindLogin;
@@ -109,7 +110,8 @@ public final class Operations {
       Consumer<Guardian> watching,
       BooleanSupplier mayFollow,
       Function<NodeId, WalBytes> walOf,
-      Consumer<Event> events) {
+      Consumer<Event> events,
+      Problems problems) {
     this.host = host;
     this.walOf = walOf;
     keeping = new WalKeeping(host, events);
@@ -119,7 +121,7 @@ public final class Operations {
     this.inbox = inbox;
     this.mayFollow = mayFollow;
     fence = new FenceWork(host, watching);
-    firstWalFile = new FirstWalFile(host);
+    firstWalFile = new FirstWalFile(host, problems);
     restores = new ArchiveWaitWatch(host);
     catchUp = new RepositoryCatchUp(host, inbox);
     repository = new RepositoryRebuild(rebuild(), leader::get, mayFollow, watching);
@@ -137,6 +139,7 @@ public final class Operations {
       Optional<ArchiveBacklog> backlog,
       Consumer<Integer> unarchived) {
     copied.set(Rebuilding.Amount.UNKNOWN);
+    host.resources().revision().set(node.tasks().files().revision());
     expectVersion(node);
     var work = inCluster(decision, node, backlog, unarchived);
     return switch (decision) {

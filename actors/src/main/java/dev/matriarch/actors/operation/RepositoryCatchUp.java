@@ -15,8 +15,9 @@ import dev.matriarch.postgres.process.WalTransfers;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.ArchivedRange;
 import dev.matriarch.protocol.timeline.WalGap;
@@ -34,7 +35,6 @@ final class RepositoryCatchUp {
 
   private final PostgresHost host;
   private final NodeInbox inbox;
-  private Optional<RepositoryFeed> applied = Optional.empty();
   private boolean wasRunning;
 
   RepositoryCatchUp(PostgresHost host, NodeInbox inbox) {
@@ -49,9 +49,14 @@ final class RepositoryCatchUp {
     if (backup.isEmpty() || hasOwnCommand(host, node.dynamic())) {
       return false;
     }
-    host.resources()
-        .feed()
-        .set(LeaderHistory.read(host, node, leader).feed(backup.get().stanza(), gap.from()));
+    var feed = LeaderHistory.read(host, node, leader).feed(backup.get().stanza(), gap.from());
+    if (!feed.equals(host.resources().feed().get())) {
+      feed.ifPresent(it ->
+          LOG.info(
+              "catching up from the backup repository, to {}",
+              it.range().ends().lastEntry().getValue()));
+    }
+    host.resources().feed().set(feed);
     return true;
   }
 
@@ -77,28 +82,17 @@ final class RepositoryCatchUp {
     }
     wasRunning = isRunning;
     var feed = host.resources().feed();
-    if (node.work().rebuildsData()) {
-      applied = feed.get(); // the rebuild starts PostgreSQL with it
-    }
     if (!node.work().isIdle()) {
       return;
     }
     if (feed.get().filter(it -> isOver(it.range(), node)).isPresent()) {
+      LOG.info("no longer reading WAL from the backup repository");
       feed.set(Optional.empty());
+      inbox.send(NodeInput.Changed::new);
       end(Spool.GET);
     }
-    if (!feed.get().equals(applied)) {
-      applied = feed.get();
-      applied.ifPresentOrElse(
-          it ->
-              LOG.info(
-                  "catching up from the backup repository, to {}",
-                  it.range().ends().lastEntry().getValue()),
-          () -> LOG.info("no longer reading WAL from the backup repository"));
-      inbox.send(at ->
-          needsRestart(node)
-              ? new NodeInput.RestartNeeded(at, "restore_command has changed")
-              : new NodeInput.TaskAsked(at, NodeTask.CONFIGURE));
+    if (needsRestart(node)) {
+      inbox.send(at -> new NodeInput.RestartNeeded(at, "restore_command has changed"));
     }
   }
 
@@ -113,10 +107,18 @@ final class RepositoryCatchUp {
 
   /** PostgreSQL 13 reads {@code restore_command} only at startup. */
   private static boolean needsRestart(NodeState node) {
-    return node.postgres().status().filter(it -> it.serverVersion() < 14_0000).isPresent()
+    return node.postgres().status().stream()
+            .flatMap(it -> it.pendingRestart().stream())
+            .anyMatch(RepositoryCatchUp::concernsFeed)
+        && node.cures().needed().isEmpty()
+        && node.fenceState() == HaView.FenceState.OPEN
         && node.lease() instanceof LeaseView.Theirs
         && node.tasks().asked().isEmpty()
         && !node.isLeftToOperator();
+  }
+
+  private static boolean concernsFeed(PendingParameter it) {
+    return RepositoryFeed.isCommand(it.oldValue()) || RepositoryFeed.isCommand(it.newValue());
   }
 
   private void end(Spool... spools) {

@@ -33,6 +33,7 @@ import dev.matriarch.config.dynamic.EffectiveRouting;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Precheck;
 import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.conf.RepositoryFeed;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.NodeInbox;
@@ -152,7 +153,8 @@ public final class LocalServer {
     current =
         new CurrentOperation(
             context, inbox, it -> reports.accept(new JobReport.OperationEnded(it)));
-    operations = new Operations(host, inbox, guardian::started, current::mayFollow, walOf, events);
+    operations =
+        new Operations(host, inbox, guardian::started, current::mayFollow, walOf, events, problems);
     rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
     commitSettings = new CommitSettingsWatch(host, problems, events);
@@ -241,6 +243,10 @@ public final class LocalServer {
     return foreignTimelines.highest();
   }
 
+  public Optional<String> repositoryCommand() {
+    return host.resources().feed().get().map(RepositoryFeed::command);
+  }
+
   public Duration stopTimeout() {
     return host.settings().pgCtlTimeout();
   }
@@ -281,9 +287,9 @@ public final class LocalServer {
       case NodeEffect.CheckStart() ->
           Precheck.ofRestart(
               host, node.dynamic(), it -> inbox.send(now -> new NodeInput.StartChecked(now, it)));
-      case NodeEffect.Reconnect(var postmaster) ->
+      case NodeEffect.Reconnect(var postmaster, var pid) ->
           BackgroundTask.start(
-              "reconnect", () -> WalReceiverWakeUp.reconnect(ProcessId.of(postmaster)));
+              "reconnect", () -> WalReceiverWakeUp.reconnect(ProcessId.of(postmaster), pid));
       case NodeEffect.RunCheckpoint(var limit) -> CheckpointBeforeStop.begin(host, limit, inbox);
       case NodeEffect.ListTransactions() ->
           BlockingWork.start(

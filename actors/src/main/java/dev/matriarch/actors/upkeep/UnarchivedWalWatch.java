@@ -1,6 +1,5 @@
 package dev.matriarch.actors.upkeep;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.condition.RepeatedCheck;
@@ -47,7 +46,6 @@ public final class UnarchivedWalWatch {
   private final UnarchivedWalArchiver archiver;
   private final ReentrantLock round = new ReentrantLock();
   private volatile Optional<Instant> examinedServer = Optional.empty();
-  private volatile boolean hadLinks;
   private Duration unsettledAt = Duration.ZERO;
 
   public UnarchivedWalWatch(
@@ -82,8 +80,6 @@ public final class UnarchivedWalWatch {
           round.unlock();
         }
         setAside.run(rebuilds);
-        // The start that follows writes the configuration.
-        hadLinks = host.unarchivedWal().mayHaveLinks();
       } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       } catch (IOException | UncheckedIOException e) {
@@ -162,7 +158,7 @@ public final class UnarchivedWalWatch {
         new WalSetAside(host, node.record()).run(true);
         examinedServer = server;
       }
-      configureRecycling(view);
+      configureRecycling(node, view);
       archiver.run(view);
     } finally {
       round.unlock();
@@ -170,11 +166,12 @@ public final class UnarchivedWalWatch {
   }
 
   /** Not during an election, which an operation could delay. */
-  @GuardedBy("round")
-  private void configureRecycling(UnarchivedWalArchiver.View view) {
-    var hasLinks = host.unarchivedWal().mayHaveLinks();
-    if (hasLinks != hadLinks && view.timeline().isPresent()) {
-      hadLinks = hasLinks;
+  private void configureRecycling(NodeState node, UnarchivedWalArchiver.View view) {
+    var loaded = node.postgres().loaded().filter(node.tasks().files()::isLoaded);
+    if (view.timeline().isPresent()
+        && loaded
+            .filter(it -> it.keepsSegments() != host.unarchivedWal().mayHaveLinks())
+            .isPresent()) {
       inbox.send(at -> new NodeInput.TaskAsked(at, NodeTask.CONFIGURE));
     }
   }

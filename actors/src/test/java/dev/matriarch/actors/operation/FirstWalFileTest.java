@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestSystem;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.DrivenNode;
@@ -13,6 +16,8 @@ import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.LoadedFiles;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -22,6 +27,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -34,8 +40,7 @@ import org.junit.jupiter.api.Test;
 @Tag("postgres")
 class FirstWalFileTest {
   private static final Duration FOLLOWED = Duration.ofMinutes(1);
-  private static final Duration EARLY = FOLLOWED.plusMillis(9_900);
-  private static final Duration DUE = FOLLOWED.plusSeconds(10);
+  private static final Duration DUE = FOLLOWED.plusSeconds(1);
   private static final String OFF = "wal_init_zero = 'off'";
 
   private static final NodeId LEADER = new NodeId("b");
@@ -46,15 +51,9 @@ class FirstWalFileTest {
 
   FirstWalFileTest() throws IOException {
     host = new TestHost("a");
-    node = node(Map.of());
-    file = new FirstWalFile(host.postgres);
-  }
-
-  private DrivenNode node(Map<String, Object> parameters) {
-    var configuration = Map.<String, Object>of("postgresql", Map.of("parameters", parameters));
-    var started = TestSystem.node(host.name(), Set.of(host.name(), LEADER), configuration);
-    started.now = FOLLOWED;
-    return started;
+    node = TestSystem.node(host.name(), Set.of(host.name(), LEADER), Map.of());
+    node.now = FOLLOWED;
+    file = new FirstWalFile(host.postgres, new Problems());
   }
 
   @BeforeEach
@@ -78,11 +77,13 @@ class FirstWalFileTest {
   }
 
   @Test
-  void zeroFillingIsOffOnlyForTheFirstWalFile() throws Exception {
-    file.look(node.state, EARLY);
+  void zeroFillingIsOffOnlyUntilTheStandbyHasTheNewTimeline() throws Exception {
+    node.lease(new LeaseView.Theirs(LEADER, Samples.record(Samples.TIMELINE + 1)));
+    look(Samples.standby(), DUE);
     assertThat(configuration()).contains(OFF);
-    file.look(node.state, DUE);
-    TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
+
+    look(Samples.streaming(Samples.TIMELINE + 1), DUE.plusSeconds(1));
+    awaitDefault();
   }
 
   /** A fenced server must not reload its configuration. */
@@ -90,33 +91,40 @@ class FirstWalFileTest {
   void aFencedServerIsNotReconfigured() throws Exception {
     fence();
     node.end(new Learned.Closed());
-    file.look(node.state, DUE);
+    look(Samples.standby(), DUE);
     fence();
-    file.look(node.state, DUE);
+    look(Samples.standby(), DUE);
     assertThat(configuration()).contains(OFF);
+
     node.end(new Learned.Open());
-    file.look(node.state, DUE);
-    TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
+    look(Samples.standby(), DUE.plusSeconds(1));
+    awaitDefault();
   }
 
   @Test
   void aPromotionTurnsZeroFillingOnAgain() throws Exception {
-    node.lease(new LeaseView.Mine(Ballot.NONE, DUE, Samples.record(Samples.TIMELINE + 1)));
-    node.see(Samples.standby());
-    node.begins(Operation.PROMOTE);
-    file.look(node.state, FOLLOWED);
-    node.end(new Learned.Nothing());
-    file.look(node.state, FOLLOWED.plusSeconds(1));
-    TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
+    look(Samples.primary(), DUE);
+    awaitDefault();
   }
 
   @Test
-  void aConfiguredWalInitZeroIsKept() throws Exception {
-    file.look(node(Map.of("wal_init_zero", "off")).state, DUE);
-    var patience = System.nanoTime() + Duration.ofMillis(300).toNanos();
-    while (System.nanoTime() < patience) {
-      assertThat(configuration()).contains(OFF);
-    }
+  void changedSettingsKeepItOffUnlessTheyConfigureIt() throws Exception {
+    var conf = new PgConf(host.dataDir(), TestPrograms.BINARIES.version());
+    conf.configure(new TreeMap<>());
+    assertThat(configuration()).contains(OFF, LoadedFiles.SKIPS_ZERO_FILL);
+
+    conf.configure(new TreeMap<>(Map.of(PgConf.WAL_INIT_ZERO, "off")));
+    conf.resetZeroFill();
+    assertThat(configuration()).contains(OFF).doesNotContain(LoadedFiles.SKIPS_ZERO_FILL);
+  }
+
+  private void look(Observation.Seen seen, Duration now) {
+    node.see(Samples.loaded(seen, new LoadedFiles(0, true, false)));
+    file.look(node.state, now);
+  }
+
+  private void awaitDefault() throws Exception {
+    TestHost.eventually("the default", () -> !configuration().contains("_zero"));
   }
 
   private void fence() {

@@ -69,7 +69,7 @@ public record RunningServer(
             OR source = 'environment variable' AND name <> 'max_stack_depth'
         UNION ALL
         SELECT lower(name), 1, setting FROM pg_file_settings
-          WHERE applied
+          WHERE applied AND NOT starts_with(name, 'matriarch.')
             AND lower(name) NOT IN (SELECT lower(name) FROM pg_settings WHERE source = 'default'
                                       AND context <> 'postmaster')) found
       ORDER BY name, rank

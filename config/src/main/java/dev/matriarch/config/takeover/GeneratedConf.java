@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,6 +69,7 @@ record GeneratedConf(Map<String, String> parameters) {
       var after = Optional.ofNullable(next.get(name));
       if (!before.isBlank()
           && !OF_AGENT.contains(name)
+          && !LoadedFiles.PARAMETERS.contains(name)
           && after.filter(it -> isSame(before, it)).isEmpty()) {
         changes.add(
             "postgresql.parameters.%s was '%s' on this member and will change to %s"

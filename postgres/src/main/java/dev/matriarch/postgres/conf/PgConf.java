@@ -11,6 +11,7 @@ import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PgVersion;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,14 +65,18 @@ public record PgConf(ConfLocation place, PgVersion version) {
       Pattern.compile(
           "(?imd)^[ \\t]*(primary_conninfo|primary_slot_name|restore_command)[ \\t=].*(\\n|\\z)");
 
-  private static final List<String> NO_SOURCE =
-      List.of("primary_conninfo = ''", "restore_command = ''");
+  private static final String CONNINFO = "primary_conninfo";
+
+  /** Turned off while a standby creates the first WAL segment of a new timeline, to save time. */
+  public static final String WAL_INIT_ZERO = "wal_init_zero";
+
+  private static final List<String> ZERO_FILL = List.of(WAL_INIT_ZERO, LoadedFiles.SKIPS_ZERO_FILL);
 
   /**
    * These depend on the server's role and are written separately, so a settings change keeps them.
    */
   private static final Set<String> ROLE_PARAMETERS =
-      Set.of("primary_conninfo", "primary_slot_name", "synchronous_standby_names", "wal_init_zero");
+      Set.of(CONNINFO, "primary_slot_name", "synchronous_standby_names");
 
   /**
    * Serializes writers: a read-modify-write of the file would otherwise undo a concurrent change.
@@ -126,9 +132,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
   public Result write(SortedMap<String, String> parameters, ServerRole role) {
     WRITING.lock();
     try {
-      var text =
-          SynchronizedSlots.follow(
-              HEADER + place.include() + ParameterText.of(settings(parameters, role)));
+      var text = ConfText.of(place, settings(parameters, role));
       place.settle();
       keepBase();
       new AdoptedConf(place.dataDir()).retireStub(ConfLocation.DEBIAN);
@@ -136,7 +140,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
       // directory that wrongly starts as primary.
       var standby = !(role instanceof ServerRole.Primary);
       var changed = standby && OwnedFile.replace(standbySignal(), new byte[0], place.dataDir());
-      changed |= OwnedFile.replace(place.file(MAIN), utf8(text), place.dataDir());
+      changed |= save(text);
       changed |= cleanAutoConf(RECOVERY_IN_AUTO_CONF);
       Files.deleteIfExists(place.dataDir().resolve(PgStart.RECOVERY_SIGNAL));
       if (!standby) {
@@ -159,22 +163,20 @@ public record PgConf(ConfLocation place, PgVersion version) {
   public Result configure(SortedMap<String, String> parameters) {
     WRITING.lock();
     try {
-      var main = place.file(MAIN);
-      var old = Files.readString(main, ISO_8859_1);
-      if (!old.startsWith(HEADER)) {
+      var old = ConfText.parse(Files.readString(place.file(MAIN), ISO_8859_1));
+      if (!old.isOurs()) {
         return new Result.Written(false);
       }
-      var isFenced = isStandby() && old.lines().toList().containsAll(NO_SOURCE);
+      var isFenced = isStandby() && old.has(CONNINFO, "") && old.has(RESTORE_COMMAND, "");
       var settings =
           settings(parameters, isFenced ? new ServerRole.Fenced() : new ServerRole.Primary());
-      settings.keySet().removeAll(ROLE_PARAMETERS);
-      var text =
-          new String(utf8(HEADER + place.include() + ParameterText.of(settings)), ISO_8859_1);
-      for (var line : old.split("(?<=\n)", -1)) {
-        var name = line.substring(0, Math.max(0, line.indexOf(" = ")));
-        text = ROLE_PARAMETERS.contains(name) ? withLine(text, name, line) : text;
+      var text = ConfText.of(place, settings).keeping(ROLE_PARAMETERS, old);
+      if (old.has(LoadedFiles.SKIPS_ZERO_FILL, "on") && !settings.containsKey(WAL_INIT_ZERO)) {
+        text = text.keeping(ZERO_FILL, old);
       }
-      text = SynchronizedSlots.follow(text);
+      if (isFenced) {
+        text = text.keeping(List.of(LoadedFiles.REVISION), old); // no reason to disturb the fence
+      }
       // The reload must not bring in a source that ALTER SYSTEM has set since the fence.
       var changed = isFenced && cleanAutoConf(RECOVERY_IN_AUTO_CONF);
       // Without the file that it includes the server rejects the whole reload.
@@ -184,11 +186,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
         keepBase();
         changed = true;
       }
-      // Ignore the order of lines, which a fence changes: it treats a rewritten file as a sign that
-      // it may have been lifted.
-      if (!text.lines().sorted().toList().equals(old.lines().sorted().toList())) {
-        changed |= OwnedFile.replace(main, text.getBytes(ISO_8859_1), place.dataDir());
-      }
+      changed |= saveIfChanged(old, text);
       return new Result.Written(changed);
     } catch (IOException | IllegalArgumentException e) {
       return new Result.NotWritten("could not write the PostgreSQL configuration: " + e);
@@ -236,116 +234,12 @@ public record PgConf(ConfLocation place, PgVersion version) {
    * the agent did not write, as on an adopted server, keeps its other settings.
    */
   public Result set(String name, String value) {
-    return replace(name, ParameterText.of(new TreeMap<>(Map.of(name, value))), true);
-  }
-
-  /** Replaces {@code primary_conninfo} only if it still is {@code expected}. */
-  public Result replaceUpstream(String expected, Conninfo upstream) {
     WRITING.lock();
     try {
-      var line =
-          new String(utf8("primary_conninfo = " + ParameterText.quote(expected)), ISO_8859_1);
-      var text = Files.readString(place.file(MAIN), ISO_8859_1);
-      return text.startsWith(HEADER) && text.lines().anyMatch(line::equals)
-          ? set("primary_conninfo", format(upstream))
-          : new Result.Written(false);
-    } catch (IOException e) {
-      return new Result.NotWritten("could not read the PostgreSQL configuration: " + e);
-    } finally {
-      WRITING.unlock();
-    }
-  }
-
-  /**
-   * Moves the application name out of the generated {@code primary_conninfo} or into it, if it is
-   * one of {@code names}. A value of {@code ALTER SYSTEM} stays in effect.
-   */
-  public Result moveName(List<String> names, boolean byService) {
-    WRITING.lock();
-    try {
-      var main = place.file(MAIN);
-      var text = Files.readString(main, ISO_8859_1);
-      var line = upstreamLine(text);
-      var moved = line;
-      for (var name : names) {
-        moved = moved.replace(inFile(name, !byService), inFile(name, byService));
-      }
-      return new Result.Written(
-          !moved.equals(line)
-              && OwnedFile.replace(
-                  main, text.replace(line, moved).getBytes(ISO_8859_1), place.dataDir()));
-    } catch (IOException e) {
-      return new Result.NotWritten("could not write primary_conninfo: " + e);
-    } finally {
-      WRITING.unlock();
-    }
-  }
-
-  /** Whether the generated {@code primary_conninfo} spells out one of these application names. */
-  public boolean hasNameInline(List<String> names) throws IOException {
-    var line = upstreamLine(Files.readString(place.file(MAIN), ISO_8859_1));
-    return names.stream().anyMatch(it -> line.contains(inFile(it, false)));
-  }
-
-  /**
-   * The line of the generated {@code primary_conninfo}; empty without an upstream, or if unknown.
-   */
-  public Optional<String> upstreamSetting() {
-    try {
-      return Optional.of(upstreamLine(Files.readString(place.file(MAIN), ISO_8859_1)))
-          .filter(it -> !it.isEmpty() && !NO_SOURCE.contains(it));
-    } catch (IOException _) {
-      return Optional.empty();
-    }
-  }
-
-  private static String upstreamLine(String text) {
-    return text.startsWith(HEADER)
-        ? text.lines().filter(it -> it.startsWith("primary_conninfo = ")).findFirst().orElse("")
-        : "";
-  }
-
-  private static String inFile(String name, boolean byService) {
-    var quoted = ParameterText.quote(" " + Conninfo.namePair(name, byService) + " ");
-    return new String(utf8(quoted.substring(1, quoted.length() - 1)), ISO_8859_1);
-  }
-
-  /** Takes one managed setting out of the generated {@code postgresql.conf}. */
-  public Result unset(String name) {
-    return replace(name, "", false);
-  }
-
-  /**
-   * Removes the empty recovery targets that the generated file normally has. PostgreSQL would
-   * reject them together with a target on the command line.
-   */
-  public Result unsetTargets() {
-    return RECOVERY_TARGETS.stream()
-        .map(this::unset)
-        .filter(Result.NotWritten.class::isInstance)
-        .findFirst()
-        .orElseGet(() -> new Result.Written(true));
-  }
-
-  private Result replace(String name, String line, boolean take) {
-    WRITING.lock();
-    try {
-      var main = place.file(MAIN);
-      // Byte by byte, as it may be in any encoding.
-      var text = Files.exists(main) ? Files.readString(main, ISO_8859_1) : "";
-      if (!text.startsWith(HEADER)) {
-        if (!take) {
-          return new Result.Written(false);
-        }
-        text = takenOver(text);
-      }
-      var bytes =
-          SynchronizedSlots.follow(withLine(text, name, new String(utf8(line), ISO_8859_1)))
-              .getBytes(ISO_8859_1);
-      var changed = OwnedFile.replace(main, bytes, place.dataDir());
-      if (take) {
-        changed |= cleanAutoConf(Pattern.compile("(?im)^(?=[ \\t]*" + name + "[ \\t=])"));
-      }
+      var old = read();
+      var text = (old.isOurs() ? old : takenOver()).with(Map.of(name, value));
+      var changed = saveIfChanged(old, text);
+      changed |= cleanAutoConf(Pattern.compile("(?im)^(?=[ \\t]*" + name + "[ \\t=])"));
       return new Result.Written(changed);
     } catch (IOException | IllegalArgumentException e) {
       return new Result.NotWritten("could not write %s: %s".formatted(name, e));
@@ -354,15 +248,105 @@ public record PgConf(ConfLocation place, PgVersion version) {
     }
   }
 
+  /** Replaces {@code primary_conninfo} only if it still is {@code expected}. */
+  public Result replaceUpstream(String expected, Conninfo upstream) {
+    return edit(
+        CONNINFO,
+        it -> it.has(CONNINFO, expected) ? it.with(Map.of(CONNINFO, format(upstream))) : it);
+  }
+
+  /**
+   * Moves the application name out of the generated {@code primary_conninfo} or into it, if it is
+   * one of {@code names}. A value of {@code ALTER SYSTEM} stays in effect.
+   */
+  public Result moveName(List<String> names, boolean byService) {
+    return edit(
+        CONNINFO,
+        text -> {
+          var moved = text.quoted(CONNINFO);
+          for (var name : names) {
+            moved = moved.replace(inFile(name, !byService), inFile(name, byService));
+          }
+          return moved.isEmpty() ? text : text.withQuoted(Map.of(CONNINFO, moved));
+        });
+  }
+
+  /** Whether the generated {@code primary_conninfo} spells out one of these application names. */
+  public boolean hasNameInline(List<String> names) throws IOException {
+    var text = read();
+    return text.isOurs()
+        && names.stream().anyMatch(it -> text.quoted(CONNINFO).contains(inFile(it, false)));
+  }
+
+  private static String inFile(String name, boolean byService) {
+    var quoted = ParameterText.quote(" " + Conninfo.namePair(name, byService) + " ");
+    return ConfText.bytewise(quoted.substring(1, quoted.length() - 1));
+  }
+
+  /** Takes {@code wal_init_zero} out of the file, unless it is configured. */
+  public Result resetZeroFill() {
+    return edit(
+        WAL_INIT_ZERO,
+        it -> it.has(LoadedFiles.SKIPS_ZERO_FILL, "on") ? it.without(ZERO_FILL) : it);
+  }
+
+  /** Takes one managed setting out of the generated {@code postgresql.conf}. */
+  public Result unset(String name) {
+    return edit(name, it -> it.without(List.of(name)));
+  }
+
+  /**
+   * Removes the empty recovery targets that the generated file normally has. PostgreSQL would
+   * reject them together with a target on the command line.
+   */
+  public Result unsetTargets() {
+    return edit("the recovery targets", it -> it.without(RECOVERY_TARGETS));
+  }
+
+  /** A file that the agent did not write is left alone. */
+  private Result edit(String subject, UnaryOperator<ConfText> change) {
+    WRITING.lock();
+    try {
+      var old = read();
+      return new Result.Written(old.isOurs() && saveIfChanged(old, change.apply(old)));
+    } catch (IOException | IllegalArgumentException e) {
+      return new Result.NotWritten("could not write %s: %s".formatted(subject, e));
+    } finally {
+      WRITING.unlock();
+    }
+  }
+
+  private ConfText read() throws IOException {
+    return ConfText.parse(mainText());
+  }
+
+  private String mainText() throws IOException {
+    var main = place.file(MAIN);
+    return Files.exists(main) ? Files.readString(main, ISO_8859_1) : "";
+  }
+
+  /**
+   * Ignores the order of lines, which a fence changes: it treats a rewritten file as a sign that it
+   * may have been lifted.
+   */
+  @GuardedBy("WRITING")
+  private boolean saveIfChanged(ConfText old, ConfText text) throws IOException {
+    return !text.equals(old) && !ConfText.parse(text.render()).equals(old) && save(text);
+  }
+
+  @GuardedBy("WRITING")
+  private boolean save(ConfText text) throws IOException {
+    return OwnedFile.replace(place.file(MAIN), text.render().getBytes(ISO_8859_1), place.dataDir());
+  }
+
   /** Converts a file that the agent did not write. Patroni's differs only in its header. */
   @GuardedBy("WRITING")
-  private String takenOver(String text) throws IOException {
+  private ConfText takenOver() throws IOException {
+    var text = mainText();
     keepBase();
-    if (!isGenerated(text)) {
-      return HEADER + place.include();
-    }
-    var settings = text.replaceFirst("\\A(#.*\\n)+", "");
-    return HEADER + settings + (settings.endsWith("\n") ? "" : "\n");
+    return isGenerated(text)
+        ? ConfText.parse(HEADER + text.replaceFirst("\\A(#.*\\n)+", ""))
+        : ConfText.of(place, Map.of());
   }
 
   /**
@@ -371,25 +355,6 @@ public record PgConf(ConfLocation place, PgVersion version) {
    */
   private static boolean isGenerated(String text) {
     return GENERATED.matcher(text).find() || text.contains(BASE);
-  }
-
-  /** Inserts or replaces a line, keeping the alphabetical order of a full write. */
-  private static String withLine(String text, String name, String line) {
-    var result = new StringBuilder();
-    var body = false;
-    var placed = false;
-    for (var old : text.split("(?<=\n)", -1)) {
-      var key = old.substring(0, Math.max(0, old.indexOf(" = ")));
-      if (body && !placed && key.compareTo(name) >= 0) {
-        result.append(line);
-        placed = true;
-      }
-      if (!body || !key.equals(name)) {
-        result.append(old);
-      }
-      body |= old.isBlank();
-    }
-    return placed ? result.toString() : result + line;
   }
 
   /**
@@ -428,9 +393,7 @@ public record PgConf(ConfLocation place, PgVersion version) {
 
   /** Only what the role needs; the managed settings come with the next start or change. */
   private String fencedText() {
-    return HEADER
-        + place.include()
-        + ParameterText.of(settings(new TreeMap<>(), new ServerRole.Fenced()));
+    return ConfText.of(place, settings(new TreeMap<>(), new ServerRole.Fenced())).render();
   }
 
   private static byte[] concat(byte[] first, byte[] second) {

@@ -1,7 +1,7 @@
 package dev.matriarch.postgres.conf;
 
+import static dev.matriarch.postgres.conf.ConfText.bytewise;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.postgres.file.ParameterText;
@@ -28,8 +28,8 @@ public record PlainConf(
   /** What only an agent would change again, or needs. */
   private static final Pattern MANAGED =
       Pattern.compile(
-          "(?md)^(synchronous_standby_names|synchronized_standby_slots|restore_command"
-              + "|recovery_target\\w*|promote_trigger_file|wal_init_zero) = .*\\n");
+          "(?md)^(synchronous_standby_names|synchronized_standby_slots|restore_command|recovery_target\\w*|promote_trigger_file|wal_init_zero|matriarch\\.\\w+)"
+              + " = .*\\n");
 
   /** The standby's name is in a service file that only the agent's server reads. */
   private static final Pattern SERVICE =
@@ -88,9 +88,5 @@ public record PlainConf(
             + settings
             + bytewise(ParameterText.of(last)))
         .getBytes(ISO_8859_1);
-  }
-
-  private static String bytewise(String text) {
-    return new String(text.getBytes(UTF_8), ISO_8859_1);
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.postgres.conf;
 
 import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +35,7 @@ public record RestoredFiles(Path dataDir, boolean isCopy) {
     SETTING
         .matcher(text)
         .results()
-        .filter(it -> !name(it).startsWith("include"))
+        .filter(it -> !name(it).startsWith("include") && !LoadedFiles.PARAMETERS.contains(name(it)))
         .forEach(it -> parameters.put(name(it), value(it)));
     return parameters;
   }

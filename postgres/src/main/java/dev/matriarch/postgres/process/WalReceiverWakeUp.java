@@ -32,11 +32,13 @@ public final class WalReceiverWakeUp {
     return exit;
   }
 
-  /** Ends the current receiver, even a suspended one. PostgreSQL starts another. */
-  public static void reconnect(ProcessId postmaster) {
+  /** Ends this receiver, even a suspended one. PostgreSQL starts another. */
+  public static void reconnect(ProcessId postmaster, int pid) {
     for (var receiver : ServerProcesses.walReceivers(postmaster)) {
-      receiver.signal(PosixCalls.SIGTERM);
-      receiver.signal(PosixCalls.SIGCONT);
+      if (receiver.pid() == pid) {
+        receiver.signal(PosixCalls.SIGTERM);
+        receiver.signal(PosixCalls.SIGCONT);
+      }
     }
   }
 }

@@ -13,6 +13,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus.Role;
 import dev.matriarch.protocol.postgres.InstanceStatus.Standby;
 import dev.matriarch.protocol.postgres.InstanceStatus.UpstreamSetting;
 import dev.matriarch.protocol.postgres.InstanceStatus.WalReceiver;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
@@ -26,6 +27,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,10 +86,25 @@ public final class StatusQuery implements AutoCloseable {
                 'replayed', replay_lsn)) FROM pg_stat_replication WHERE application_name <> '%s'),
              (%s),
              CASE WHEN r.standby AND current_setting('recovery_min_apply_delay') <> '0' THEN EXISTS (
-               SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryApplyDelay') END AS delayed
+               SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryApplyDelay') END AS delayed,
+             w.pid, w.conninfo,
+             current_setting('%s', true) AS revision,
+             current_setting('%s', true) = 'on' AS skips_zero_fill,
+             current_setting('%s', true) = 'on' AS keeps_segments
         FROM r LEFT JOIN pg_stat_wal_receiver w ON true\
       """
-          .formatted(PgConnection.SHORT_JOB, StatusLists.SLOTS);
+          .formatted(
+              PgConnection.SHORT_JOB,
+              StatusLists.SLOTS,
+              LoadedFiles.REVISION,
+              LoadedFiles.SKIPS_ZERO_FILL,
+              LoadedFiles.KEEPS_SEGMENTS);
+
+  private static final Pattern REVISION = Pattern.compile("\\d{1,18}");
+
+  /** The view shows all options of the connection in libpq's order, and without quotes. */
+  private static final Pattern RECEIVER_NAME =
+      Pattern.compile(" application_name=(.*) fallback_application_name=");
 
   /**
    * The command line overrides the files, so PostgreSQL does not flag those parameters as {@code
@@ -258,8 +276,20 @@ public final class StatusQuery implements AutoCloseable {
           role(row),
           pendingRestart(connection, row.getString(5)),
           StatusLists.walSenders(text(row, 23)),
-          StatusLists.slots(text(row, 24)));
+          StatusLists.slots(text(row, 24)),
+          loaded(row));
     }
+  }
+
+  private static Optional<LoadedFiles> loaded(ResultSet row) throws SQLException {
+    var revision = row.getString("revision");
+    return revision == null || !REVISION.matcher(revision).matches()
+        ? Optional.empty()
+        : Optional.of(
+            new LoadedFiles(
+                Long.parseLong(revision),
+                row.getBoolean("skips_zero_fill"),
+                row.getBoolean("keeps_segments")));
   }
 
   private List<PendingParameter> pendingRestart(Connection connection, String readAt)
@@ -312,11 +342,16 @@ public final class StatusQuery implements AutoCloseable {
             : Optional.<Endpoint>empty();
     return Optional.of(
         new WalReceiver(
+            row.getInt("pid"),
             status.get(),
             row.getInt(16),
             lsn(row, 17),
             lsn(row, 18),
             sender,
+            Optional.ofNullable(row.getString("conninfo"))
+                .map(RECEIVER_NAME::matcher)
+                .filter(Matcher::find)
+                .map(it -> it.group(1)),
             text(row, 21),
             silence(row)));
   }

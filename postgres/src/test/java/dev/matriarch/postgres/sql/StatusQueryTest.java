@@ -10,7 +10,6 @@ import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.postgres.sql.StatusQuery.Answer;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.InstanceStatus;
-import dev.matriarch.protocol.postgres.InstanceStatus.Following;
 import dev.matriarch.protocol.postgres.InstanceStatus.Primary;
 import dev.matriarch.protocol.postgres.InstanceStatus.Standby;
 import dev.matriarch.protocol.postgres.PendingParameter;
@@ -98,9 +97,8 @@ class StatusQueryTest {
         .hasValueSatisfying(it -> assertThat(it).isLessThan(Duration.ofMinutes(1)));
     assertThat(receiver.sender()).contains(primary.endpoint());
     assertThat(receiver.latestEnd()).isPresent();
-    assertThat(role.following(primary.endpoint(), 1)).isEqualTo(new Following.Yes());
-    assertThat(role.following(primary.endpoint(), 2)).isInstanceOf(Following.No.class);
-    assertThat(role.following(standby.endpoint(), 1)).isInstanceOf(Following.No.class);
+    assertThat(receiver.timeline()).isEqualTo(1);
+    assertThat(receiver.applicationName()).isPresent().isEqualTo(role.upstream().applicationName());
   }
 
   @Test

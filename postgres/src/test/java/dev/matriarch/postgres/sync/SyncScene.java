@@ -98,7 +98,7 @@ public final class SyncScene implements AutoCloseable {
             site.slotFiles(),
             site.generation(),
             site.feed(),
-            site.reloadDue(),
+            site.revision(),
             site.repositoryWasRead(),
             site.restoredCopy(),
             site.bootstrapActivity(),

@@ -20,6 +20,7 @@ import dev.matriarch.protocol.lifecycle.report.MemberReport;
 import dev.matriarch.protocol.lifecycle.request.AgentStopRules;
 import dev.matriarch.protocol.lifecycle.request.RestartRules;
 import dev.matriarch.protocol.lifecycle.request.SwitchoverRules;
+import dev.matriarch.protocol.lifecycle.server.FileRules;
 import dev.matriarch.protocol.lifecycle.server.GuardianWatchRules;
 import dev.matriarch.protocol.lifecycle.server.ObservationRules;
 import dev.matriarch.protocol.lifecycle.server.PromotionRules;
@@ -199,6 +200,7 @@ public record NodeMachine(
     YieldRules.advance(turn);
 
     PromotionRules.advance(turn);
+    FileRules.advance(turn);
     var view = PolicyView.of(turn);
     // In a pause or before an adoption, the agent exits before the policy could stop PostgreSQL.
     if (turn.stop.asked()

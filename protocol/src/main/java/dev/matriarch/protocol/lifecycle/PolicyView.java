@@ -5,6 +5,7 @@ import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.report.ElectionReport;
 import dev.matriarch.protocol.lifecycle.request.AgentStopRules;
+import dev.matriarch.protocol.lifecycle.server.FileRules;
 import dev.matriarch.protocol.lifecycle.standby.FeedRules;
 import dev.matriarch.protocol.lifecycle.standby.KeptWalRules;
 import dev.matriarch.protocol.lifecycle.standby.StallRules;
@@ -76,7 +77,7 @@ final class PolicyView {
         node.postgres().shuttingDownSince().map(now::minus),
         mayLeave ? AgentStopRules.successor(node) : Optional.empty(),
         mayLeave ? predecessor(node, now) : Optional.empty(),
-        node.tasks().next(node.dynamic(), isStuck(node, instance)),
+        node.tasks().next(FileRules.areDue(node, now), isStuck(node, instance)),
         node.writes().verdict(),
         WritePathRules.timeLimits(
             node.dynamic(),

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param serverVersion {@code server_version_num}, 150018 for 15.18
  * @param pendingRestart changed parameters that need a restart
  * @param walSenders the replication connections from other servers
+ * @param loaded empty if this version of the agent has not written the loaded files
  */
 @RecordBuilder
 public record InstanceStatus(
@@ -26,8 +27,29 @@ public record InstanceStatus(
     Role role,
     List<PendingParameter> pendingRestart,
     List<WalSender> walSenders,
-    List<ReplicationSlot> slots)
+    List<ReplicationSlot> slots,
+    Optional<LoadedFiles> loaded)
     implements InstanceStatusBuilder.With {
+
+  /** Of a server whose loaded files are unknown. */
+  public InstanceStatus(
+      String systemIdentifier,
+      int serverVersion,
+      Instant startedAt,
+      Role role,
+      List<PendingParameter> pendingRestart,
+      List<WalSender> walSenders,
+      List<ReplicationSlot> slots) {
+    this(
+        systemIdentifier,
+        serverVersion,
+        startedAt,
+        role,
+        pendingRestart,
+        walSenders,
+        slots,
+        Optional.empty());
+  }
 
   public InstanceStatus as(Role other) {
     return withRole(other);
@@ -114,37 +136,6 @@ public record InstanceStatus(
       var replayedTo = replayed.orElse(Lsn.ZERO);
       return new Position(timeline, end.compareTo(replayedTo) > 0 ? end : replayedTo);
     }
-
-    /**
-     * Whether this standby streams {@code leadersTimeline} from {@code leader}, and if not, why.
-     */
-    public Following following(Endpoint leader, int leadersTimeline) {
-      if (walReceiver.isEmpty()) {
-        return new Following.No(
-            upstream.isEmpty() ? "no upstream is set" : "no connection to the upstream");
-      }
-      var receiver = walReceiver.get();
-      if (!receiver.sender().equals(Optional.of(leader))) {
-        return new Following.No(
-            "the upstream is %s, not %s"
-                .formatted(receiver.sender().map(Endpoint::format).orElse("unknown"), leader));
-      }
-      if (!receiver.status().equals("streaming")) {
-        return new Following.No("the WAL receiver is " + receiver.status());
-      }
-      return receiver.timeline() == leadersTimeline
-          ? new Following.Yes()
-          : new Following.No(
-              "it is still streaming timeline %d, not %d"
-                  .formatted(receiver.timeline(), leadersTimeline));
-    }
-  }
-
-  /** Whether a standby streams the expected timeline from the expected server. */
-  public sealed interface Following {
-    record Yes() implements Following {}
-
-    record No(String why) implements Following {}
   }
 
   /**
@@ -160,6 +151,11 @@ public record InstanceStatus(
           conninfo,
           UpstreamSettingText.applicationName(conninfo),
           UpstreamSettingText.endpoint(conninfo));
+    }
+
+    /** All servers that it names. */
+    public List<Endpoint> servers() {
+      return endpoint.map(List::of).orElseGet(() -> UpstreamSettingText.endpoints(conninfo));
     }
 
     public boolean isEmpty() {
@@ -184,15 +180,18 @@ public record InstanceStatus(
    * @param status normally {@code streaming}
    * @param timeline the timeline of the flushed WAL
    * @param latestEnd the end of the upstream's WAL, as it last reported it
-   * @param sender the upstream's address, as in {@code primary_conninfo}
+   * @param sender the address in the {@code primary_conninfo} with which it has connected
+   * @param applicationName the name under which it has connected
    * @param silence the time since the upstream's last message of any kind; empty before the first
    */
   public record WalReceiver(
+      int pid,
       String status,
       int timeline,
       Optional<Lsn> flushed,
       Optional<Lsn> latestEnd,
       Optional<Endpoint> sender,
+      Optional<String> applicationName,
       Optional<String> slot,
       Optional<Duration> silence) {}
 

@@ -2,8 +2,10 @@ package dev.matriarch.protocol.postgres;
 
 import dev.matriarch.protocol.model.Endpoint;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * Parses a {@code primary_conninfo} (PostgreSQL documentation, "Keyword/Value Connection Strings").
@@ -56,14 +58,21 @@ public final class UpstreamSettingText {
   }
 
   public static Optional<Endpoint> endpoint(String conninfo) {
+    var all = endpoints(conninfo);
+    return all.size() == 1 ? Optional.of(all.getFirst()) : Optional.empty();
+  }
+
+  /** A single port applies to all hosts. */
+  static List<Endpoint> endpoints(String conninfo) {
+    var hosts = value(conninfo, "host").orElse("").split(",", -1);
+    var ports = value(conninfo, "port").orElse(DEFAULT_PORT).split(",", -1);
     try {
-      var values = parse(conninfo);
-      var port = Integer.parseInt(values.getOrDefault("port", DEFAULT_PORT));
-      return Optional.ofNullable(values.get("host"))
-          .filter(host -> host.indexOf(',') < 0)
-          .map(host -> new Endpoint(host, port));
+      return IntStream.range(0, hosts.length)
+          .mapToObj(it ->
+              new Endpoint(hosts[it], Integer.parseInt(ports[Math.min(it, ports.length - 1)])))
+          .toList();
     } catch (IllegalArgumentException e) {
-      return Optional.empty();
+      return List.of();
     }
   }
 

@@ -141,7 +141,14 @@ public final class DrivenNode {
         new NodeInput.Decide(
             now,
             new HostObservations(
-                guardian, sync, tags, false, Optional.empty(), PrimaryDuties.NONE, 0)));
+                guardian,
+                sync,
+                tags,
+                false,
+                Optional.empty(),
+                PrimaryDuties.NONE,
+                0,
+                Optional.empty())));
   }
 
   /** The effects of this type since the last call for it. */

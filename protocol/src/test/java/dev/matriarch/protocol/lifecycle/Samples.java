@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
@@ -74,10 +75,12 @@ public final class Samples {
         "",
         Optional.of(
             new InstanceStatus.WalReceiver(
+                2,
                 "streaming",
                 timeline,
                 none,
                 none,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.of(silence))));
@@ -94,6 +97,11 @@ public final class Samples {
             false,
             InstanceStatus.UpstreamSetting.of(conninfo),
             receiver));
+  }
+
+  /** The same server, with these files loaded. */
+  public static Seen loaded(Seen seen, LoadedFiles files) {
+    return new Seen.Up(((Seen.Up) seen).status().withLoaded(Optional.of(files)), false);
   }
 
   public static Seen up(InstanceStatus.Role role) {

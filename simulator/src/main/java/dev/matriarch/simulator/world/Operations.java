@@ -73,7 +73,10 @@ final class Operations {
       // Every simulated server has a guardian, so this one has exited since it was observed.
       case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new);
       case NodeEffect.ListTransactions() -> {}
-      case NodeEffect.Reconnect _ -> postgres.faults.receiverHangs = false;
+      case NodeEffect.Reconnect _ -> {
+        postgres.faults.receiverHangs = false;
+        replication.endReceiver();
+      }
       case NodeEffect.CheckStart() -> {
         var failure = Optional.of("invalid configuration").filter(_ -> postgres.faults.cannotStart);
         supervisor.later(100_000, now -> new NodeInput.StartChecked(now, failure));
@@ -101,6 +104,9 @@ final class Operations {
   }
 
   private void begin(Decision decision, NodeState node) {
+    if (postgres.phase != Postgres.Phase.STANDBY && current.operation().writesSettings()) {
+      var _ = postgres.configure(node);
+    }
     switch (decision) {
       case Decision.Initialise _ ->
           current.after(400_000, () -> initialize(StandbyProvisions.standbyNames(node)));

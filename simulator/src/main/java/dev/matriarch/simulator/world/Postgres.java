@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance;
@@ -61,6 +62,11 @@ public final class Postgres {
 
   /** What the agent knew of the previous primary's archiving when it promoted this server. */
   Optional<ArchiveBacklog> inherited = Optional.empty();
+
+  /** The revision in the configuration files, and the one that the server has loaded. */
+  private long writtenRevision;
+
+  public long loadedRevision;
 
   Runnable onExit = () -> {};
 
@@ -249,7 +255,17 @@ public final class Postgres {
     world.archive.feed(host);
   }
 
+  /** Writes the files that the agent wants, and returns whether a reload takes effect. */
+  boolean configure(NodeState node) {
+    writtenRevision = node.tasks().files().revision();
+    if (!faults.ignoresReloads) {
+      loadedRevision = writtenRevision;
+    }
+    return !faults.ignoresReloads;
+  }
+
   private void start() {
+    loadedRevision = writtenRevision;
     startCount++;
     run++;
     shutDown = false;

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.LoginAnswer;
 import dev.matriarch.protocol.postgres.LoginFault;
 import dev.matriarch.protocol.postgres.Observation;
@@ -161,6 +162,7 @@ final class Probe {
             .silence()
             .map(it ->
                 new InstanceStatus.WalReceiver(
+                    2,
                     "streaming",
                     position.timeline(),
                     end,
@@ -169,16 +171,16 @@ final class Probe {
                         .flatMap(from -> from.postgres.wal)
                         .map(wal -> wal.position().lsn()),
                     source,
+                    Optional.of(replication.name()),
                     Optional.empty(),
                     Optional.of(it)));
-    var setting = new InstanceStatus.UpstreamSetting("", Optional.of(replication.name()), source);
     return new InstanceStatus.Standby(
         position.timeline(),
         end.filter(_ -> replication.hasStreamed()),
         Optional.of(new Lsn(postgres.tail.replayed())),
         Optional.empty(),
         false,
-        setting,
+        replication.setting(),
         receiver);
   }
 
@@ -206,7 +208,8 @@ final class Probe {
             role,
             List.of(),
             senders,
-            world.slots.observed(host)),
+            world.slots.observed(host),
+            Optional.of(new LoadedFiles(postgres.loadedRevision, false, false))),
         postgres.faults.needsHigherLimits);
   }
 

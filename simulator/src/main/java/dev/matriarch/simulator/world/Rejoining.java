@@ -38,7 +38,9 @@ final class Rejoining {
   /** Writing the settings renews the limit of {@code restore_command}. */
   void configure(NodeState node) {
     postgres.noteStandby();
-    postgres.replication.limit = limit(node);
+    if (postgres.configure(node)) {
+      postgres.replication.limit = limit(node);
+    }
     current.end(true);
   }
 
@@ -50,6 +52,7 @@ final class Rejoining {
 
   void follow(NodeId upstream, String name, NodeState node) {
     postgres.noteStandby();
+    var _ = postgres.configure(node);
     postgres.tail.repairToFollow(world.server(upstream), node.record());
     var limit = limit(node);
     var parent = host.tags().replicateFrom().map(world::host);

@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.IncarnationName;
@@ -28,12 +29,14 @@ public final class Replication {
 
   private static final long NEVER = Long.MIN_VALUE / 2;
 
+  private record Setting(Host upstream, String name) {}
+
   public final InForce inForce;
 
   /** The ID in the data directory; 0 if it has none. */
   public long incarnation;
 
-  /** The server that it is configured to stream from. */
+  /** The server that its WAL receiver connects to. */
   public Optional<Host> upstream = Optional.empty();
 
   /** Whether it restores WAL from the archive when none is streamed, and how much. */
@@ -46,6 +49,10 @@ public final class Replication {
   private final Postgres postgres;
   private String name;
   private Incarnation identity;
+
+  /** A new upstream and name that the WAL receiver does not use yet. */
+  private Optional<Setting> unused = Optional.empty();
+
   private long connection;
   private long heardUs = NEVER;
   private long upstreamLife;
@@ -88,6 +95,29 @@ public final class Replication {
     if (postgres.phase != Postgres.Phase.STANDBY) {
       return;
     }
+    if (postgres.faults.keepsReceiver && silence().isPresent()) {
+      unused = Optional.of(new Setting(from, as));
+      limit = within;
+    } else {
+      connect(from, as, within);
+    }
+  }
+
+  /** Its {@code primary_conninfo}. */
+  public InstanceStatus.UpstreamSetting setting() {
+    return new InstanceStatus.UpstreamSetting(
+        "",
+        Optional.of(unused.map(Setting::name).orElse(name)),
+        unused.map(Setting::upstream).or(() -> upstream).map(it -> it.address));
+  }
+
+  /** The next WAL receiver uses the current setting. */
+  void endReceiver() {
+    unused.ifPresent(it -> connect(it.upstream(), it.name(), limit));
+  }
+
+  private void connect(Host from, String as, RestoreLimit within) {
+    unused = Optional.empty();
     upstream = Optional.of(from);
     name = as;
     identity = IncarnationName.parse(as).orElseThrow();
@@ -106,6 +136,7 @@ public final class Replication {
 
   /** Removes the upstream and {@code restore_command}. */
   void cutOff() {
+    unused = Optional.empty();
     upstream = Optional.empty();
     heardUs = NEVER;
     connection++;
@@ -132,6 +163,9 @@ public final class Replication {
     var from = upstream.orElseThrow();
     if (!canStreamFrom(from) || (postgres.tail.hasBacklog() && heardUs == NEVER)) {
       heardUs = from.on && world.reaches(from, host) ? NEVER : heardUs;
+      if (silence().isEmpty()) {
+        endReceiver();
+      }
       return;
     }
     heardUs = world.time.nowUs();

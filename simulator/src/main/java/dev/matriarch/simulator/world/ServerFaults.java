@@ -63,6 +63,12 @@ public final class ServerFaults {
   /** It starts no WAL receiver until it is restarted. */
   public boolean receiverMissing;
 
+  /** A change of the upstream leaves its WAL receiver connected, as at the end of a timeline. */
+  public boolean keepsReceiver;
+
+  /** It rejects a reload, as with an error in the operator's file. */
+  public boolean ignoresReloads;
+
   private boolean killedWhileHung;
 
   boolean hangs() {

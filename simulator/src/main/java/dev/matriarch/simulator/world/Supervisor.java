@@ -334,7 +334,8 @@ public final class Supervisor {
         true,
         Optional.empty(),
         host.duties,
-        host.archivedTimeline);
+        host.archivedTimeline,
+        Optional.empty());
   }
 
   private void note(Decision decision) {

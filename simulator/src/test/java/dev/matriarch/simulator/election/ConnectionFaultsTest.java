@@ -294,6 +294,40 @@ class ConnectionFaultsTest {
     assertThat(unobserved).containsOnly(Service.STREAMING);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReceiverThatStaysWithTheFormerLeaderIsEnded(boolean byNewAgent) {
+    var first = start("off");
+    var other = cluster.others(first).getLast();
+    other.postgres.faults.keepsReceiver = true;
+    other.postgres.faults.receiverHangs = true;
+    other.tag("nofailover", true);
+    pass(2);
+    first.crash(600_000_000);
+    var second = cluster.await(it -> it != first && it.postgres.isManagedPrimary());
+    cluster.await(_ -> other.postgres.replication.setting().servers().contains(second.address));
+    assertThat(other.postgres.replication.follows(first)).isTrue();
+    if (byNewAgent) {
+      other.restartAgent(100_000);
+    }
+    assertLeftAlone(8);
+    assertThat(Recovery.follows(other, second)).isTrue();
+  }
+
+  @Test
+  void aReloadThatIsIgnoredIsRepeated() {
+    var leader = start("off");
+    var supervisor = leader.agent.supervisor();
+    leader.postgres.faults.ignoresReloads = true;
+    supervisor.later(0, now -> new NodeInput.TaskAsked(now, NodeTask.CONFIGURE));
+    pass(1);
+    var wanted = supervisor.node().tasks().files().revision();
+    assertThat(leader.postgres.loadedRevision).isNotEqualTo(wanted);
+    leader.postgres.faults.ignoresReloads = false;
+    assertLeftAlone(5);
+    assertThat(leader.postgres.loadedRevision).isEqualTo(wanted);
+  }
+
   static IntStream seeds() {
     return IntStream.range(0, Integer.getInteger("sim.connectionSeeds", 6));
   }
@@ -310,6 +344,7 @@ class ConnectionFaultsTest {
       cluster.pass(random.nextLong(round < 2 ? 600_000 : 15_000_000));
       var host = world.hosts().get(random.nextInt(3));
       var faults = host.postgres.faults;
+      faults.keepsReceiver = round % 2 == 0;
       switch (random.nextInt(6)) {
         case 0 -> host.crash(random.nextLong(10_000_000));
         case 1 -> host.restartAgent(random.nextLong(3_000_000));

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.health;
 
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.lifecycle.standby.UpstreamRules;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.Cures;
@@ -192,7 +193,7 @@ public final class CureRules {
       turn.warn("no WAL has arrived for %d s; reconnecting".formatted(RECONNECT_AFTER.toSeconds()));
       turn.cures =
           turn.cures.withReconnects(turn.cures.reconnects().again(FORGOTTEN_AFTER, turn.now));
-      node.postgres().postmaster().ifPresent(it -> turn.emit(new NodeEffect.Reconnect(it)));
+      UpstreamRules.reconnect(turn);
     }
   }
 

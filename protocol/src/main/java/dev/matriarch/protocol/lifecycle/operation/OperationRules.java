@@ -48,7 +48,7 @@ public final class OperationRules {
       turn.postgres = turn.postgres.with(turn.postgres.data().unfenced());
     }
     turn.work = turn.work.begun(decision, rebuilding(turn.node(), decision, turn.now), turn.now);
-    turn.tasks = turn.tasks.begun(decision.operation().orElseThrow(), turn.dynamic);
+    turn.tasks = turn.tasks.begun(decision.operation().orElseThrow(), turn.now);
     if (decision instanceof Decision.Follow(var upstream, _, _)) {
       turn.retries = turn.retries.following(upstream);
     }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.server;
 
 import dev.matriarch.protocol.lifecycle.standby.FeedRules;
 import dev.matriarch.protocol.lifecycle.standby.StallRules;
+import dev.matriarch.protocol.lifecycle.standby.UpstreamRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.Logins;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
@@ -54,6 +55,7 @@ public final class ObservationRules {
       turn.rejoining = turn.rejoining.streaming();
     }
     StallRules.observed(turn);
+    UpstreamRules.observed(turn);
     PromotionRules.advance(turn);
     switch (observation.seen()) {
       case Observation.Seen.Up _ -> {

@@ -17,6 +17,8 @@ import java.util.Optional;
  * @param duties the last results of the checks of this host
  * @param archivedTimeline the highest timeline that another server has begun in the WAL archive, or
  *     0
+ * @param repositoryCommand the {@code restore_command} with which the standby is to catch up from
+ *     the backup repository
  */
 public record HostObservations(
     Guardian guardian,
@@ -25,10 +27,18 @@ public record HostObservations(
     boolean commitConnected,
     Optional<String> storeFailure,
     PrimaryDuties duties,
-    int archivedTimeline) {
+    int archivedTimeline,
+    Optional<String> repositoryCommand) {
   static final HostObservations NONE =
       new HostObservations(
-          Guardian.ABSENT, Sync.UNKNOWN, Tags.NONE, false, Optional.empty(), PrimaryDuties.NONE, 0);
+          Guardian.ABSENT,
+          Sync.UNKNOWN,
+          Tags.NONE,
+          false,
+          Optional.empty(),
+          PrimaryDuties.NONE,
+          0,
+          Optional.empty());
 
   /**
    * The guardian process.

@@ -104,11 +104,16 @@ record LocalInstance(NodeState node, Duration now) {
         node.data().measured().orElse(node.walFence().position(standby.position())),
         standby.received().isPresent(),
         isFollowing ? upstream : source,
-        standby.isStreaming()
-            ? upstream.flatMap(
-                from -> standby.walReceiver().map(it -> new WalSource(from, it.timeline())))
-            : Optional.empty(),
+        upstream.flatMap(it -> stream(standby, it)),
         now.minus(node.postgres().notStreamingSince().orElse(now)));
+  }
+
+  /** A receiver may outlive the setting with which it has connected. */
+  private static Optional<WalSource> stream(InstanceStatus.Standby standby, NodeId upstream) {
+    return standby
+        .walReceiver()
+        .filter(it -> standby.isStreaming() && it.sender().equals(standby.upstream().endpoint()))
+        .map(it -> new WalSource(upstream, it.timeline()));
   }
 
   private boolean isNamedAsLeader(InstanceStatus.Standby standby) {

@@ -108,8 +108,8 @@ public sealed interface NodeEffect {
   /** Find out whether a restart would fail; answered by {@link NodeInput.StartChecked}. */
   record CheckStart() implements OnOperation {}
 
-  /** End the standby's WAL receiver, which PostgreSQL then starts again. */
-  record Reconnect(Observation.Postmaster postmaster) implements OnOperation {}
+  /** End this WAL receiver if it still exists. PostgreSQL then starts another. */
+  record Reconnect(Observation.Postmaster postmaster, int receiverPid) implements OnOperation {}
 
   /** Find the oldest transactions; answered by {@link NodeInput.TransactionsListed}. */
   record ListTransactions() implements OnOperation {}

@@ -60,11 +60,13 @@ class DivergedReceiverTest {
     var end = Optional.of(new Lsn(9));
     var receiver =
         new InstanceStatus.WalReceiver(
+            2,
             "streaming",
             Samples.TIMELINE,
             end,
             end,
             Optional.of(LEADER),
+            Optional.empty(),
             Optional.empty(),
             Optional.empty());
     var upstream = new InstanceStatus.UpstreamSetting("", Optional.of("a"), Optional.of(LEADER));

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.state.server;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.KeptWal;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.Generation;
 import io.soabase.recordbuilder.core.RecordBuilder;
@@ -68,6 +69,10 @@ public record SeenPostgres(
 
   public Optional<InstanceStatus.Standby> standby() {
     return status().map(it -> it.role() instanceof InstanceStatus.Standby standby ? standby : null);
+  }
+
+  public Optional<LoadedFiles> loaded() {
+    return status().flatMap(InstanceStatus::loaded);
   }
 
   public Optional<Observation.Postmaster> postmaster() {

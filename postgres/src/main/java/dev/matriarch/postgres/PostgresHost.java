@@ -386,7 +386,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
    * @param limit restricts a standby's {@code restore_command}
    */
   public Outcome configure(DynamicSettings dynamic, RestoreLimit limit) {
-    return withTools(tools -> files().configure(tools, dynamic, limit));
+    return withTools(tools -> {
+      new StandbyIdentity(this).beforeReload(tools);
+      return files().configure(tools, dynamic, limit);
+    });
   }
 
   public StandbyFence.Target fencePlace(Tools tools) {

@@ -108,6 +108,17 @@ public record StandbyIdentity(PostgresHost host) {
     }
   }
 
+  /** Undoes {@link #leaveToOperator}, because a reload of that form would end the stream. */
+  void beforeReload(Tools tools) {
+    try {
+      if (conf(tools).hasNameInline(names())) {
+        var _ = maintain(tools, Optional.empty());
+      }
+    } catch (IOException e) {
+      LOG.debug("could not move the standby's name: {}", e.toString()); // the next check reports it
+    }
+  }
+
   /** Another member's name, as in a copy of its data, is never made usable. */
   private boolean move(Tools tools, boolean byService) throws IOException {
     return switch (conf(tools).moveName(names(), byService)) {

@@ -13,7 +13,10 @@
 #if PG_VERSION_NUM >= 150000
 #include "access/xlogrecovery.h"
 #endif
+#include "catalog/objectaccess.h"
 #include "catalog/pg_control.h"
+#include "catalog/pg_largeobject.h"
+#include "catalog/pg_largeobject_metadata.h"
 #include "common/controldata_utils.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -27,6 +30,7 @@
 #include "storage/pmsignal.h"
 #include "storage/shmem.h"
 #include "tcop/tcopprot.h"
+#include "utils/lsyscache.h"
 #if PG_VERSION_NUM >= 170000
 #include "utils/wait_event.h"
 #endif
@@ -66,6 +70,7 @@ static volatile struct {
 static shmem_startup_hook_type next_startup_hook;
 static ExecutorRun_hook_type next_run_hook;
 static ProcessUtility_hook_type next_utility_hook;
+static object_access_hook_type next_access_hook;
 static struct sigaction usual_termination;
 
 /* PostgreSQL reserves memory for structures this small. */
@@ -132,13 +137,16 @@ static bool may_have_unconfirmed_commits(void) {
 
 static bool needs_standbys(void) { return synchronous_commit > SYNCHRONOUS_COMMIT_LOCAL_FLUSH; }
 
-/* Returns whether a statement that shows commits must wait. A login trigger has no query string. */
-static bool begin_statement(void) {
+/* Returns whether a request that shows commits must wait. */
+static bool begin_request(void) {
   if (MyBackendType != B_BACKEND) return false;
   watch_for_the_end();
   end_with_the_server();
-  return may_have_unconfirmed_commits() && debug_query_string && needs_standbys();
+  return may_have_unconfirmed_commits() && needs_standbys();
 }
+
+/* A login trigger has no query string. */
+static bool begin_statement(void) { return begin_request() && debug_query_string; }
 
 /* A standby that has all WAL already may not report its position for wal_receiver_status_interval. */
 static void prompt_standbys(void) {
@@ -179,9 +187,17 @@ static bool query_shows_commits(QueryDesc *query) {
   foreach (cell, query->plannedstmt->rtable) {
     RangeTblEntry *entry = lfirst(cell);
 
-    if (entry->rtekind == RTE_RELATION && entry->relid >= FirstNormalObjectId) return true;
+    if (entry->rtekind == RTE_RELATION &&
+        (entry->relid >= FirstNormalObjectId || entry->relid == LargeObjectRelationId || entry->relid == LargeObjectMetadataRelationId))
+      return true;
   }
-  return query->sourceText && (strcasestr(query->sourceText, "pg_xact_status") || strcasestr(query->sourceText, "txid_status"));
+  return false;
+}
+
+static bool function_shows_commits(Oid function) {
+  const char *name = function < FirstNormalObjectId ? get_func_name(function) : NULL;
+
+  return name && (strncmp(name, "lo_", 3) == 0 || strcmp(name, "pg_xact_status") == 0 || strcmp(name, "txid_status") == 0);
 }
 
 /* The queries inside other statements, such as CALL, reach the executor. */
@@ -209,6 +225,12 @@ static void on_utility(UTILITY_PARAMETERS) {
   PG_END_TRY();
 }
 
+/* Drivers call the functions for large objects without a statement. */
+static void on_access(ObjectAccessType access, Oid catalog, Oid object, int part, void *detail) {
+  if (access == OAT_FUNCTION_EXECUTE && begin_request() && function_shows_commits(object)) wait_for_standbys();
+  if (next_access_hook) next_access_hook(access, catalog, object, part, detail);
+}
+
 static void on_transaction_event(XactEvent event, void *unused) {
   if (event == XACT_EVENT_PRE_COMMIT) {
     /* Triggers and the unread parts of a WITH query run after the executor's hook. */
@@ -228,4 +250,6 @@ void hide_unconfirmed_commits(void) {
   ExecutorRun_hook = on_run;
   next_utility_hook = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
   ProcessUtility_hook = on_utility;
+  next_access_hook = object_access_hook;
+  object_access_hook = on_access;
 }

@@ -25,6 +25,8 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.PGConnection;
+import org.postgresql.largeobject.LargeObjectManager;
 
 /** What the commit guard hides after a stop or a start, on servers without an agent. */
 @ParameterizedClass
@@ -149,6 +151,8 @@ class UnconfirmedCommitTest {
             "CREATE TABLE IF NOT EXISTS t ()",
             "COMMIT PREPARED 'gone'",
             "DO 'BEGIN PERFORM FROM t; END'",
+            "SELECT lo_get(1)",
+            "SELECT FROM pg_largeobject_metadata",
             "SELECT pg_xact_status('3')",
             "SELECT TXID_STATUS(3)")) {
       var client = new Client(primary).start(sql).await(HELD);
@@ -167,6 +171,19 @@ class UnconfirmedCommitTest {
             LOCAL + COUNT)) {
       assertThat(new Client(primary).start(sql).result()).as(sql).isEqualTo(SUCCESS);
     }
+  }
+
+  @Test
+  void aDriverReadsALargeObjectOnlyOnceTheStandbyHasIt() throws Exception {
+    new Client(primary).start("SELECT lo_from_bytea(7, 'x')").await(COMMITTING).crash();
+    var reader = new Client(primary);
+    reader.connection.setAutoCommit(false);
+    var objects = reader.connection.unwrap(PGConnection.class).getLargeObjectAPI();
+    reader.start(() -> objects.open(7L, LargeObjectManager.READ).close()).await(HELD);
+
+    start(standby);
+
+    assertThat(reader.result()).isEqualTo(SUCCESS);
   }
 
   @Test
@@ -371,6 +388,10 @@ class UnconfirmedCommitTest {
         PgFixture.OS_USER, Stream.concat(command, Stream.of(arguments)).toArray(String[]::new));
   }
 
+  private interface Request {
+    void send() throws SQLException;
+  }
+
   /** A session that runs a statement in the background. */
   private final class Client {
     private final TestHost host;
@@ -387,10 +408,14 @@ class UnconfirmedCommitTest {
     }
 
     Client start(String sql) {
+      return start(() -> Sql.execute(connection, sql));
+    }
+
+    Client start(Request request) {
       running =
           new FutureTask<>(() -> {
             try {
-              Sql.execute(connection, sql);
+              request.send();
               return SUCCESS;
             } catch (SQLException e) {
               return String.valueOf(e.getSQLState());

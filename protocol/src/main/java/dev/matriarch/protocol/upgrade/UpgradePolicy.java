@@ -113,8 +113,21 @@ public final class UpgradePolicy {
         .flatMap(BackupReport::archiver)
         .ifPresent(
             it -> problems.add("the archiving of %s fails. Repair it first.".formatted(it.file())));
-    keepProblem(view, plan).ifPresent(problems::add);
+    keepProblem(view, plan).or(() -> strictProblem(view, plan)).ifPresent(problems::add);
     return problems;
+  }
+
+  /** The leader would otherwise find this only after it has stopped the primary. */
+  private static Optional<String> strictProblem(NodeView view, UpgradePlan plan) {
+    var needsStandby =
+        view.settings().synchronous().keepsStandby(view.record().flatMap(ClusterRecord::sync));
+    var hasOne =
+        others(view)
+            .anyMatch(it -> plan.linked().contains(it.node()) && it.tags().syncPriority() > 0);
+    return Optional.of(
+            "no standby that may be synchronous would link its data. To upgrade without one, set"
+                + " synchronous_mode_strict to false.")
+        .filter(_ -> needsStandby && !hasOne);
   }
 
   /** Why the plan cannot satisfy {@code --keep}. */

@@ -7,11 +7,17 @@ import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.sync.Strictness;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -79,6 +85,24 @@ class UpgradePolicyTest {
         .asString()
         .contains("--keep none");
     assertThat(plan(view, "none").linked()).containsExactly(B);
+  }
+
+  @Test
+  void strictModeNeedsALinkedStandbyThatMayBeSynchronous() {
+    var policy =
+        new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), Duration.ZERO)
+            .with(Strictness.AFTER_FIRST_STANDBY);
+    var set = new SyncSet(Set.of(new Incarnation(A, 1), new Incarnation(B, 1)), 2);
+    var view =
+        view(new One(B), new One(C).tags(Map.of("nosync", true)))
+            .withSettings(HEALTHY.settings().withSynchronous(policy))
+            .withRecord(HEALTHY.record().map(it -> it.withSync(Optional.of(set))));
+
+    assertThat(UpgradePolicy.problems(view, plan(view))).isEmpty();
+    assertThat(UpgradePolicy.problems(view, plan(view, "b")))
+        .singleElement()
+        .asString()
+        .contains("synchronous_mode_strict");
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.matriarch.postgres.data;
 import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
+import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -38,7 +39,14 @@ public final class DirectoryMover {
         // Not in pg_tblspc, where PostgreSQL would find it after a crash.
         var temporary = dataDir.resolve("matriarch.link");
         Files.deleteIfExists(temporary);
-        rename(Files.createSymbolicLink(temporary, target), dataDir.resolve(link));
+        Files.createSymbolicLink(temporary, target);
+        try {
+          rename(temporary, dataDir.resolve(link));
+        } catch (AtomicMoveNotSupportedException _) {
+          // pg_tblspc is on a file system of its own.
+          Files.move(temporary, dataDir.resolve(link), StandardCopyOption.REPLACE_EXISTING);
+          DurableFiles.syncDirectory(DurableFiles.parentOf(dataDir.resolve(link)));
+        }
       }
     }
   }

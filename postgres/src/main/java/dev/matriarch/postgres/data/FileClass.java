@@ -77,6 +77,10 @@ public enum FileClass {
               + "|postmaster\\.(pid|opts)|(standby|recovery)\\.signal|promote|pgsql_tmp.*"
               + "|matriarch\\.(generation|incarnation)");
 
+  private static final Pattern TEMPORARY_FILE =
+      Pattern.compile(
+          "(postgresql\\.auto\\.conf|current_logfiles|matriarch\\..*)\\.tmp|.*\\.signal|\\.s\\.PGSQL.*");
+
   private static final Pattern CONFIGURATION =
       Pattern.compile(".*\\.(conf|crt|cer|key|pem|crl|r\\d+|keytab)(\\.backup)?");
 
@@ -109,10 +113,11 @@ public enum FileClass {
     if (name.matches("matriarch\\.(promoted|recovered)")) {
       return HISTORY;
     }
-    if (name.matches(".*\\.(tmp|signal)|\\.s\\.PGSQL.*")) {
+    if (TEMPORARY_FILE.matcher(name).matches()) {
       return TEMPORARY;
     }
-    return name.startsWith("matriarch.") && !CONFIGURATION.matcher(name).matches() ? LOCAL : OWN;
+    var isOfProgram = name.startsWith("matriarch.") || name.startsWith("postmaster.");
+    return isOfProgram && !CONFIGURATION.matcher(name).matches() ? LOCAL : OWN;
   }
 
   /** Whether the member keeps it, where pg_rewind would replace or delete it. */

@@ -5,13 +5,14 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -63,16 +64,15 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
       """;
 
   private enum Access {
-    READ("-r", PosixFilePermission.OWNER_READ),
-    WRITE("-w", PosixFilePermission.OWNER_WRITE),
-    ENTER("-x", PosixFilePermission.OWNER_EXECUTE);
+    READ('r'),
+    WRITE('w'),
+    ENTER('x');
 
-    private final String option;
-    private final PosixFilePermission ofOwner;
+    /** As in {@code rwxr-x---}, and in the options of {@code test}. */
+    private final char letter;
 
-    Access(String option, PosixFilePermission ofOwner) {
-      this.option = option;
-      this.ofOwner = ofOwner;
+    Access(char letter) {
+      this.letter = letter;
     }
   }
 
@@ -117,6 +117,11 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
       var found = new ArrayList<Entry>();
       search(layout, layout.data().path(), found);
       return List.copyOf(found);
+    } catch (AccessDeniedException _) {
+      var path = dataDir.resolve(LinkedDirectory.TABLESPACES);
+      return Files.isDirectory(path) && !Files.isReadable(path)
+          ? List.of(new Entry(LinkedDirectory.TABLESPACES, true, Kind.UNREADABLE, false))
+          : List.of();
     } catch (IOException _) {
       return List.of();
     }
@@ -164,21 +169,30 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
   }
 
   /**
-   * Root may do anything, so it lets PostgreSQL's user try, which also covers groups and ACLs. That
-   * takes a process, and is needed only for the rare file whose mode does not show it.
+   * Root may do nearly anything, so it lets PostgreSQL's user try, which also covers groups and
+   * ACLs. That takes a process, and is needed only for the rare file whose mode does not show it.
    */
   private boolean may(Access access, Path path, PosixFileAttributes file) {
-    if (osUser.isEmpty()) {
-      return switch (access) {
-        case READ -> Files.isReadable(path);
-        case WRITE -> Files.isWritable(path);
-        case ENTER -> Files.isExecutable(path);
-      };
+    // Even root cannot write to an immutable file, or on a read-only mount.
+    var mayThisProcess =
+        switch (access) {
+          case READ -> Files.isReadable(path);
+          case WRITE -> Files.isWritable(path);
+          case ENTER -> Files.isExecutable(path);
+        };
+    if (osUser.isEmpty() || !mayThisProcess) {
+      return mayThisProcess;
     }
+    var mode = PosixFilePermissions.toString(file.permissions());
     if (file.owner().getName().equals(osUser.get())) {
-      return file.permissions().contains(access.ofOwner);
+      return mode.substring(0, 3).indexOf(access.letter) >= 0;
     }
-    var test = PgCommand.of(osUser, List.of("test", access.option, path.toString()));
+    var mayGroup = mode.substring(3, 6).indexOf(access.letter) >= 0;
+    var mayOthers = mode.substring(6).indexOf(access.letter) >= 0;
+    if (mayGroup == mayOthers) {
+      return mayOthers;
+    }
+    var test = PgCommand.of(osUser, List.of("test", "-" + access.letter, path.toString()));
     return !(test.run(TIMEOUT) instanceof PgCommand.Result.Exited it) || it.code() == 0;
   }
 

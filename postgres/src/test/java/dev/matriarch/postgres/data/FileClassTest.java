@@ -26,6 +26,8 @@ class FileClassTest {
     "orioledb_data/, false, true, true",
     "matriarch.promoted, false, true, false",
     "matriarch.restore-limit, true, true, false",
+    "postmaster.log, true, true, false",
+    "notes.tmp, true, true, true",
     "log/, true, true, false",
     "pg_log/, true, true, false",
     "postgresql.auto.conf.tmp, true, false, false",

@@ -106,11 +106,14 @@ public final class RecoverMajorityCommand extends ClusterCommand {
         MajorityRecovery.usableRecord(survivor, hasData)
             .orElseThrow(() ->
                 new CliFailure(
-                    settings
-                        .store()
-                        .flatMap(_ -> Request.RECOVER_MAJORITY.refusal(Backend.ETCD))
-                        .orElse(
-                            path + " contains no cluster state. Recover from another member.")));
+                    path
+                        + " contains no cluster state. Recover from another member."
+                        // The section may remain in the file of a cluster that has left etcd.
+                        + settings
+                            .store()
+                            .flatMap(_ -> Request.RECOVER_MAJORITY.refusal(Backend.ETCD))
+                            .map(it -> " According to the configuration, " + it)
+                            .orElse("")));
     if (!shows) {
       CliFailure.ifRefused(Request.RECOVER_MAJORITY.refusal(Mode.of(record.config())));
     }

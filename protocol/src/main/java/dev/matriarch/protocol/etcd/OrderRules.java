@@ -68,7 +68,7 @@ final class OrderRules {
             .isPresent();
     var mayConfirm =
         SyncKeys.set(keys.sync()).isPresent()
-            && (!keys.mode().isPaused() || isSwitchover)
+            && (!keys.mode().isPaused() || (isSwitchover && !keys.mode().isStopped()))
             && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
     // In a stopped cluster, only a fence starts the servers from which a forced candidate fetches.
     var providesWal =

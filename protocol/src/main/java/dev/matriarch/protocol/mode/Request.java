@@ -103,7 +103,7 @@ public enum Request {
         switch (mode) {
           case RUNNING -> whileRunning();
           case PAUSED -> whilePaused();
-          case STOPPED -> "the cluster is stopped. Run `matriarch start-cluster` first.";
+          case STOPPED -> whileStopped();
           case HANDING_BACK, HANDED_BACK -> BEING_HANDED_BACK;
         });
   }
@@ -139,6 +139,12 @@ public enum Request {
       case SCHEDULE_RESTART -> "Can't schedule restart in the paused state";
       default -> "the cluster is paused. Run `matriarch resume` first.";
     };
+  }
+
+  private String whileStopped() {
+    return this == PAUSE
+        ? "the cluster is already paused, and stopped. `matriarch start-cluster` ends both."
+        : "the cluster is stopped. Run `matriarch start-cluster` first.";
   }
 
   private String withEtcd() {

@@ -28,7 +28,8 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
    */
   void turn(List<String> scopes, boolean waits) {
     var current = TargetCluster.settings(agents, scopes);
-    CliFailure.ifRefused((on ? Request.PAUSE : Request.RESUME).refusal(agents.cluster().mode()));
+    var mode = TargetCluster.mode(agents.cluster(), current);
+    CliFailure.ifRefused((on ? Request.PAUSE : Request.RESUME).refusal(mode));
     var wanted = Mode.withPause(current, on);
     var reply = agents.configure(wanted, SettingsChange.version(current));
     if (reply.status() != 200) {

@@ -114,7 +114,9 @@ final class ReturnedServer {
     var name = settings.name();
     var leader = cluster.stoppedLeader().orElseThrow();
     if (RunningPostmaster.find(dataDir).isPresent()) {
-      throw new CliFailure("PostgreSQL is still running. Run `matriarch stop-cluster` first.");
+      throw new CliFailure(
+          "PostgreSQL is still running. "
+              + (isMarked ? "Stop it with `pg_ctl stop`." : "Run `matriarch stop-cluster` first."));
     }
     var isLeader = leader.equals(name.value());
     var mustBePrimary = isLeader && dynamic.standbyCluster().isEmpty();

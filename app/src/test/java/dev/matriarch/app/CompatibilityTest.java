@@ -3,6 +3,7 @@ package dev.matriarch.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.event.EventLog;
+import dev.matriarch.app.client.Dialect;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.http.control.ControlApi;
 import dev.matriarch.http.exchange.AgentAccess;
@@ -66,7 +67,7 @@ final class CompatibilityTest {
 
   @Test
   void commandsAndTheirOptionsAreThereAsTheManualSays() throws IOException {
-    var commands = Matriarch.commandLine().getSubcommands();
+    var commands = Matriarch.commandLine(Dialect.PATRONICTL).getSubcommands();
     var options = new TreeSet<String>();
     commands.forEach((name, command) ->
         command

@@ -150,6 +150,7 @@ public final class PrimaryChores {
     var status = node.postgres().status();
     if (status.isEmpty()) {
       checkpointed = Optional.empty();
+      notes.suspend();
       return;
     }
     var own = new TreeSet<>(slots.ofMembers());

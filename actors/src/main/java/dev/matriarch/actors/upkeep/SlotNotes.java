@@ -56,10 +56,14 @@ final class SlotNotes {
   void look(Set<String> slots, Duration now) {
     var names = new TreeSet<>(slots);
     if (noted.equals(Optional.of(names))) {
-      writes.suspend();
+      suspend();
     } else {
       writes.run(now, () -> save(names));
     }
+  }
+
+  void suspend() {
+    writes.suspend();
   }
 
   private void save(Set<String> names) throws IOException {

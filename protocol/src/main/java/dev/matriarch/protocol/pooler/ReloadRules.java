@@ -22,6 +22,7 @@ public final class ReloadRules {
   private static final Duration POSTPONED_MAX = Duration.ofSeconds(5);
 
   private static final Duration REPEAT_MAX = Duration.ofMinutes(1);
+  private static final int ATTEMPTS_FOR_SETTINGS = 4;
 
   /** What is in the agent's files. The checksum covers the primary and the login settings. */
   public record Wanted(Endpoint primary, String checksum) {}
@@ -49,7 +50,11 @@ public final class ReloadRules {
    */
   public record Observed(Loaded loaded, boolean lacksSettings, boolean omitsFile) {
     boolean has(Wanted wanted) {
-      return loaded.checksum().equals(wanted.checksum()) && routesAs(wanted) && !lacksSettings;
+      return hasFile(wanted) && !lacksSettings;
+    }
+
+    boolean hasFile(Wanted wanted) {
+      return loaded.checksum().equals(wanted.checksum()) && routesAs(wanted);
     }
 
     /** It was never set up for the agent, so another reload would only disturb its clients. */
@@ -117,6 +122,10 @@ public final class ReloadRules {
     var overdue = now.minus(schedule.dueAt().orElse(now));
     var isRepetition = schedule.attempts() > 0;
     if (isRepetition && (overdue.isNegative() || observed.ignoresFile())) {
+      return Step.WAIT;
+    }
+    // It loads the file, so a setting that it still lacks is overridden where the agent cannot see.
+    if (schedule.attempts() >= ATTEMPTS_FOR_SETTINGS && observed.hasFile(wanted)) {
       return Step.WAIT;
     }
     if (!observed.routesAs(wanted)) {

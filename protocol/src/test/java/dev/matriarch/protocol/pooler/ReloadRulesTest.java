@@ -35,6 +35,7 @@ class ReloadRulesTest {
           a  | old | ''    | new | 1 | -1 | WAIT
           b  | old | ''    | old | 7 | -9 | RELOAD_IF_QUIET
           b  | new | lacks | new | 0 | 4  | RELOAD_IF_QUIET
+          b  | new | lacks | new | 4 | 9  | WAIT
           b  | old | ''    | new | 0 | 5  | RELOAD
           b  | old | ''    | old | 0 | 5  | RELOAD
           """)

@@ -127,6 +127,7 @@ final class ConsoleWork implements AutoCloseable {
     var content = write(primary);
     var open = console();
     if (isNewLogin) {
+      databases.retryRejected();
       shown = DatabasesFile.loaded(open);
     }
     var isUrgent = next(content) == Step.REROUTE;
@@ -177,7 +178,6 @@ final class ConsoleWork implements AutoCloseable {
 
   private void inspectProcess() throws IOException {
     var open = console();
-    databases.retryRejected();
     AuthQuery.repair(open);
     PgBouncerAdvice.of(open.settings())
         .forEach(it -> LOG.warn("PgBouncer: {}. {}", it.finding(), it.hint()));
@@ -327,6 +327,8 @@ final class ConsoleWork implements AutoCloseable {
   }
 
   private DatabasesFile.Content reroute(DatabasesFile.Content content) throws IOException {
+    // Without a known target, the connections to an unchanged primary outlive the reload.
+    hasSharedStatements |= shown.target().isEmpty() && !isIsolatedBy(content);
     if (!undo.isEmpty()) {
       return reload(content); // it is paused
     }

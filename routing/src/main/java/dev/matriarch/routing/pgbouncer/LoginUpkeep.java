@@ -67,7 +67,8 @@ public final class LoginUpkeep {
       // The operator's file may override a setting, and so may the agent on the console.
       var lacksLogins =
           written.notLoaded(config).stream()
-              .anyMatch(it -> file.get(it).isEmpty() && !isolation.required().containsKey(it));
+              .anyMatch(
+                  it -> !file.settings().containsKey(it) && !isolation.required().containsKey(it));
       var lacksRepair =
           new AuthQuery(config.getOrDefault("auth_query", "")).isUnsafe()
               && new AuthQuery(file.get("auth_query")).isRepaired();

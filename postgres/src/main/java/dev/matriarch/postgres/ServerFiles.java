@@ -215,8 +215,9 @@ public record ServerFiles(
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
     parameters.putAll(new HostSizing(agent, dynamic).parameters());
     parameters.put(LoadedFiles.REVISION, Long.toString(revision));
-    if (unarchived.mayHaveLinks()) {
-      parameters.put(LoadedFiles.KEEPS_SEGMENTS, "on");
+    var keepsSegments = unarchived.mayHaveLinks();
+    parameters.put(LoadedFiles.KEEPS_SEGMENTS, keepsSegments ? "on" : "off");
+    if (keepsSegments) {
       parameters.put(UnarchivedWal.WAL_RECYCLE, "off");
     }
     if (holdsConsumers(dynamic, conf)) {

@@ -109,7 +109,7 @@ final class RepositoryCatchUp {
   private static boolean needsRestart(NodeState node) {
     return node.postgres().status().stream()
             .flatMap(it -> it.pendingRestart().stream())
-            .anyMatch(RepositoryCatchUp::concernsFeed)
+            .anyMatch(it -> concernsFeed(it, node))
         && node.cures().needed().isEmpty()
         && node.fenceState() == HaView.FenceState.OPEN
         && node.lease() instanceof LeaseView.Theirs
@@ -117,8 +117,11 @@ final class RepositoryCatchUp {
         && !node.isLeftToOperator();
   }
 
-  private static boolean concernsFeed(PendingParameter it) {
-    return RepositoryFeed.isCommand(it.oldValue()) || RepositoryFeed.isCommand(it.newValue());
+  /** A standby that does not stream yet may still need the command that an earlier agent set. */
+  private static boolean concernsFeed(PendingParameter it, NodeState node) {
+    var streams = node.postgres().standby().filter(InstanceStatus.Standby::isStreaming).isPresent();
+    return RepositoryFeed.isCommand(it.newValue())
+        || (streams && RepositoryFeed.isCommand(it.oldValue()));
   }
 
   private void end(Spool... spools) {

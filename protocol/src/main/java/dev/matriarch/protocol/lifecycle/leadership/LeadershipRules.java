@@ -52,14 +52,16 @@ public final class LeadershipRules {
     if (!config(node).equals(config(before))) {
       turn.dynamic = turn.settings.apply(config(node));
     }
-    // Its restore_command hides later timelines, and the same leader may begin one.
-    if (node.readings().tags().noStream() && before.timeline() != node.timeline()) {
+    var isTakenBack = before.isLeftToOperator() && !turn.node().isLeftToOperator();
+    // An operator may have edited the files. With nostream, restore_command hides later timelines,
+    // and the same leader may begin one.
+    if (isTakenBack
+        || (node.readings().tags().noStream() && before.timeline() != node.timeline())) {
       turn.tasks = turn.tasks.ask(NodeTask.CONFIGURE);
     }
     // Only the record shows that a stopped directory was promoted manually, and a start would
     // remove the evidence. An operator may have replaced a directory that was left to them.
-    if ((before.record().isEmpty() && node.record().isPresent())
-        || (before.isLeftToOperator() && !turn.node().isLeftToOperator())) {
+    if ((before.record().isEmpty() && node.record().isPresent()) || isTakenBack) {
       ObservationRules.observeAgain(turn);
     }
     if (!node.holdsLease()) {

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.WantedFiles;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.LoadedFiles;
 import java.time.Duration;
 import java.util.Optional;
@@ -52,7 +53,7 @@ public final class FileRules {
         : Step.REPEAT;
   }
 
-  /** A repetition must neither delay an election nor undo an operator's work in a pause. */
+  /** A repetition must neither delay a failover nor undo an operator's work in a pause. */
   public static boolean areDue(NodeState node, Duration now) {
     return switch (next(node.tasks().files(), node.postgres().loaded(), now)) {
       case NONE -> false;
@@ -60,12 +61,17 @@ public final class FileRules {
       case REPEAT ->
           node.leader().isPresent()
               && node.fenceState() == HaView.FenceState.OPEN
+              && !node.awaitsFirstStandby(now)
               && !node.isLeftToOperator();
     };
   }
 
-  /** Begins a new revision if an input has changed. A pause or a maintenance causes no reload. */
+  /** Begins a new revision if an input has changed. A pause or a maintenance is none. */
   public static void advance(NodeTurn turn) {
+    // The settings for slots depend on the role, which is unknown for a moment after each reload.
+    if (turn.instance() instanceof Instance.Unobserved && turn.tasks.files().inputs().isPresent()) {
+      return;
+    }
     var settings = turn.dynamic.withPause(false).withMaintenance(Set.of());
     var inputs = new WantedFiles.Inputs(settings, turn.readings.repositoryCommand());
     turn.tasks = turn.tasks.wanting(turn.tasks.files().with(inputs, turn.now));

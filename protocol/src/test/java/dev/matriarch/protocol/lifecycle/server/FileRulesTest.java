@@ -11,6 +11,8 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.slot.SlotScene;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,16 @@ class FileRulesTest {
     var failure = OperationResult.of(Operation.CONFIGURE, new Outcome.Failed("disk full"));
     node.take(new NodeInput.OperationEnded(node.now, failure, true));
     assertThat(configuresAfter(2, partial)).isTrue();
+  }
+
+  @Test
+  void theMomentWithoutAnObservationBeginsNoRevision() {
+    var status = ((Seen.Up) Samples.primary()).status();
+    var seen =
+        new Seen.Up(status.withSlots(List.of(SlotScene.logical(9, 700, true, false))), false);
+
+    assertThat(configuresAfter(1, seen)).isTrue();
+    assertThat(configuresAfter(1, seen)).isFalse();
   }
 
   private long revision() {

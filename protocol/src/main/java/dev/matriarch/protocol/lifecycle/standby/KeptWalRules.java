@@ -80,10 +80,16 @@ public final class KeptWalRules {
   private static boolean isCounted(NodeState node, long incarnation) {
     return !node.followsSource()
         && node.record()
-            .filter(ClusterRecord::fetchesWal)
+            .filter(it -> it.fetchesWal() && !hasNewData(node, it))
             .flatMap(ClusterRecord::sync)
             .filter(it -> it.members().contains(new Incarnation(node.self(), incarnation)))
             .isPresent();
+  }
+
+  /** The operator has replaced this member's data, and so given up the commits in the copy. */
+  private static boolean hasNewData(NodeState node, ClusterRecord record) {
+    return record.awaitsFirstLeader()
+        && record.generation().filter(it -> it.holders().contains(node.self())).isPresent();
   }
 
   /** Replay is at the end of a record, unlike the received WAL, so a fetch begins no earlier. */

@@ -21,10 +21,13 @@ import dev.matriarch.protocol.postgres.KeptWal;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.StatusBuilder;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -125,6 +128,22 @@ class KeptWalRulesTest {
     keepsBeside(Samples.streaming(OLD_TIMELINE), NO_ID);
 
     assertThat(assignedId()).contains(NO_ID);
+  }
+
+  @Test
+  void aCopyDoesNotKeepRestoredDataFromLeading() {
+    var record =
+        Samples.quorumRecord(
+            B, new SyncSet(Set.of(new Incarnation(A, ID), new Incarnation(B, ID)), 2));
+    var restore = new RecordChange.Replace(9, "restored", 15, Samples.TIMELINE, List.of(A));
+    node.lease(new LeaseView.Theirs(B, record));
+    keepsBeside(STOPPED, NO_ID);
+    assertThat(KeptWalRules.isObsolete(node.state)).isFalse();
+
+    node.lease(
+        new LeaseView.Vacant(Optional.of(restore.apply(record.withoutLeader(record.term() + 1)))));
+
+    assertThat(KeptWalRules.isObsolete(node.state)).isTrue();
   }
 
   private Optional<Long> assignedId() {

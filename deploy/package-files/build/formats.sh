@@ -10,7 +10,7 @@ make_archive() {
 
 # install_tree DIRECTORY: lays the files out as both packages install them. They are hard links, and must not be edited in place.
 install_tree() {
-  local tree=$1 doc=$1/usr/share/doc/matriarch unit program
+  local tree=$1 doc=$1/usr/share/doc/matriarch unit
   mkdir -p "$tree"/{etc/matriarch,usr/bin,usr/libexec/matriarch,usr/lib/systemd/system} "$doc/examples"
   cp -al "$home" "$tree/usr/lib/matriarch"
   local home=$tree/usr/lib/matriarch

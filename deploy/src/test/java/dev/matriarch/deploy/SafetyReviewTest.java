@@ -81,7 +81,7 @@ class SafetyReviewTest {
   }
 
   /** The classes that are not listed, and why each may have to be. */
-  private TreeMap<String, String> reasonsToReview() {
+  private Map<String, String> reasonsToReview() {
     var reasons = new TreeMap<String, String>();
     for (var type : classes) {
       var file = file(type);

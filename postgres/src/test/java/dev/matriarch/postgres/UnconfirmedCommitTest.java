@@ -241,8 +241,9 @@ class UnconfirmedCommitTest {
     var writer = primary.process("background writer");
     TestHost.signal("STOP", writer);
     try {
-      var hasAll = "SELECT replay_lsn = pg_current_wal_insert_lsn() FROM pg_stat_replication";
-      TestHost.eventually("the standby's last reply", () -> primary.answers(hasAll, "t"));
+      var hasAll =
+          "SELECT count(*) FROM pg_stat_replication WHERE replay_lsn = pg_current_wal_insert_lsn()";
+      TestHost.eventually("the standby's last reply", () -> primary.answers(hasAll, "1"));
       setStandbyNames("b");
 
       assertThat(primary.query(COUNT)).isEqualTo("1");
@@ -435,9 +436,9 @@ class UnconfirmedCommitTest {
       var checkpointer = host.process("checkpointer");
       TestHost.signal("KILL", pid);
       var isNew =
-          "SELECT pid <> %d FROM pg_stat_activity WHERE backend_type = 'checkpointer'"
+          "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'checkpointer' AND pid <> %d"
               .formatted(checkpointer);
-      TestHost.eventually("a restart", () -> host.answers(isNew, "t"));
+      TestHost.eventually("a restart", () -> host.answers(isNew, "1"));
     }
 
     Client await(String condition) throws Exception {

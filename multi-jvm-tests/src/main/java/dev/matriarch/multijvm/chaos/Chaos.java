@@ -55,6 +55,7 @@ final class Chaos extends ClusterProgram {
           "--print",
           "--steps",
           "--etcd",
+          "--modern",
           "--megabytes",
           "--timelines");
 
@@ -128,7 +129,7 @@ final class Chaos extends ClusterProgram {
       paramLabel = "N",
       description =
           "the major version, 13 to 19, which is downloaded if necessary (default: the newest"
-              + " installed)")
+              + " stable one)")
   private int postgresql;
 
   @Option(
@@ -151,6 +152,13 @@ final class Chaos extends ClusterProgram {
           "with --life: keep the lease in etcd, and leave out the steps that need votes or replace"
               + " the data")
   private boolean etcd;
+
+  @Option(
+      names = "--modern",
+      description =
+          "with --life: begin with PostgreSQL 18, large WAL segments, a login trigger and the newer"
+              + " timeouts, and leave out the upgrades")
+  private boolean modern;
 
   @Option(
       names = "--steps",
@@ -233,7 +241,7 @@ final class Chaos extends ClusterProgram {
     if (life) {
       return life();
     }
-    for (var option : List.of("--steps", "--etcd", "--megabytes", "--timelines")) {
+    for (var option : List.of("--steps", "--etcd", "--modern", "--megabytes", "--timelines")) {
       if (isGiven(option)) {
         throw wrong(option + " requires --life");
       }
@@ -314,7 +322,12 @@ final class Chaos extends ClusterProgram {
         timelines.isEmpty()
             || Stream.of("--steps", "--minutes", "--rounds").anyMatch(this::isGiven);
     var length = hasOtherSteps ? Math.min(rounds, 100_000) : 0;
-    var planned = steps.isEmpty() ? LifeStep.schedule(seed, length, etcd) : namedSteps();
+    var planned =
+        steps.isEmpty()
+            ? LifeStep.schedule(seed, length, etcd).stream()
+                .filter(it -> !modern || !it.isUpgrade())
+                .toList()
+            : namedSteps();
     var schedule = mileage.map(it -> MileageOptions.fitting(planned, it, this)).orElse(planned);
     if (print > 0) {
       Stream.concat(timelines.stream(), schedule.stream())
@@ -324,7 +337,7 @@ final class Chaos extends ClusterProgram {
       return 0;
     }
     var time = steps.isEmpty() ? Duration.ofMinutes(minutes) : Duration.ofDays(365);
-    var run = new LifeRun(seed, this::sayNow).withEtcd(etcd);
+    var run = new LifeRun(seed, this::sayNow).withEtcd(etcd).modern(modern);
     mileage.ifPresent(run::measureWith);
     var problem = run.run(schedule, time);
     mileage.ifPresent(it -> say(System.lineSeparator() + it.summary()));
@@ -341,6 +354,9 @@ final class Chaos extends ClusterProgram {
       }
       if (etcd && !step.worksWithEtcd()) {
         throw wrong("--steps: %s cannot be chosen with --etcd".formatted(name));
+      }
+      if (modern && step.isUpgrade()) {
+        throw wrong("--steps: %s cannot be chosen with --modern".formatted(name));
       }
       named.add(step);
     }

@@ -57,7 +57,7 @@ final class Hosts {
   private final PgBouncers poolers;
 
   /** Installs everything, and starts nothing but etcd. */
-  Hosts(TestCluster cluster, boolean withEtcd) {
+  Hosts(TestCluster cluster, boolean withEtcd, boolean isModern) {
     this.cluster = cluster;
     installPostgres(OLD_MAJOR, OLD_MINOR);
     installPostgres(NEW_MAJOR, Integer.toString(NEW_MAJOR));
@@ -71,8 +71,11 @@ final class Hosts {
     }
     poolers = PgBouncers.ofInit(cluster, Unpacked.path("pgbouncer", "newest").toString());
     for (var node : cluster.nodes()) {
-      node.setPrograms(programs(OLD_MAJOR));
+      node.setPrograms(programs(isModern ? NEW_MAJOR : OLD_MAJOR));
       node.edit("    postgresql:\n", DYNAMIC.indent(4));
+      if (isModern) {
+        ModernSite.configure(node);
+      }
       var sockets = "    unix_socket_directories:";
 
       node.edit(

@@ -24,6 +24,7 @@ public final class LifeRun {
   private final List<LifeStep> begun = new ArrayList<>();
   private Optional<Mileage> mileage = Optional.empty();
   private boolean withEtcd;
+  private boolean isModern;
 
   public LifeRun(long seed, Consumer<String> say) {
     this.seed = seed;
@@ -38,6 +39,12 @@ public final class LifeRun {
   /** Sets whether the cluster is created with {@code init --etcd}. */
   public LifeRun withEtcd(boolean isWanted) {
     withEtcd = isWanted;
+    return this;
+  }
+
+  /** Sets whether the cluster is a {@link ModernSite}, which cannot be upgraded. */
+  public LifeRun modern(boolean isWanted) {
+    isModern = isWanted;
     return this;
   }
 
@@ -61,12 +68,15 @@ public final class LifeRun {
   }
 
   private void live(TestCluster cluster, List<LifeStep> steps, Duration time) {
-    var hosts = new Hosts(cluster, withEtcd);
+    var hosts = new Hosts(cluster, withEtcd, isModern);
     var terminal = new Terminal(cluster);
     cluster.startAll();
     var leader = cluster.awaitHealthy();
     hosts.poolers().startAll();
     hosts.createStanza(leader);
+    if (isModern) {
+      ModernSite.auditLogins(leader);
+    }
     mileage.ifPresent(it -> it.createTable(cluster, leader));
     terminal.matriarch(leader, "backup --type full");
     try (var applications = new Applications(cluster, hosts)) {
@@ -111,6 +121,9 @@ public final class LifeRun {
     step.perform(life);
     life.inspection().awaitWhole();
     life.applications().checkRows();
+    if (isModern) {
+      ModernSite.check(life);
+    }
     life.cluster().nodes().forEach(Wipes::tidy);
     archive.after(step);
     say.accept(
@@ -143,7 +156,10 @@ public final class LifeRun {
   }
 
   private String replayOptions() {
-    var options = (withEtcd ? "--etcd " : "") + mileage.map(it -> it.options() + " ").orElse("");
+    var options =
+        (withEtcd ? "--etcd " : "")
+            + (isModern ? "--modern " : "")
+            + mileage.map(it -> it.options() + " ").orElse("");
     return begun.size() <= timelineSteps().size()
         ? options
         : begun.stream()

@@ -84,6 +84,11 @@ public enum LifeStep implements Choice {
     return !NOT_WITH_ETCD.contains(this) && this != last(true);
   }
 
+  /** Whether this step needs the old major version. */
+  public boolean isUpgrade() {
+    return ON_OLD_VERSION.contains(this);
+  }
+
   /** The first steps of a seed. Every step occurs once before any is repeated. */
   public static List<LifeStep> schedule(long seed, int length) {
     return schedule(seed, length, false);

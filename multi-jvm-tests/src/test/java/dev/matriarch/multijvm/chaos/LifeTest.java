@@ -34,6 +34,22 @@ class LifeTest {
   }
 
   @Test
+  @Tag("life")
+  void aModernSiteHasNoProblem() {
+    var steps =
+        List.of(
+            LifeStep.SWITCHOVER,
+            LifeStep.CLIENT_ACCESS,
+            LifeStep.POWER_CUT,
+            LifeStep.REINIT,
+            LifeStep.BACKUP,
+            LifeStep.PARTITION);
+    var run = new LifeRun(SEED, System.out::println).modern(true);
+
+    assertThat(run.run(steps, Duration.ofDays(1))).isEmpty();
+  }
+
+  @Test
   void aScheduleWithEtcdHasExactlyTheStepsThatWorkThere() {
     assertThat(LifeStep.schedule(SEED, 150, true))
         .hasSameElementsAs(

@@ -1,11 +1,13 @@
 #!/bin/bash
-# postgresql.sh VERSION prints the folder with the programs of PostgreSQL VERSION (13 to 19): the installed ones, or, where there are none,
+# postgresql.sh VERSION prints the folder with the programs of PostgreSQL VERSION (13 to 19, or "stable" for the newest stable one): the installed ones, or else
 # those that it unpacks into a folder of the tests' own. Nothing is installed. Exit status: 2 if they cannot be had, and why.
 # 14 and 16 are in no release of Debian: micromamba takes them from conda-forge, as it does a given minor version, such as 16.10.
 set -euo pipefail
 
+readonly stable=18
 version=${1:-}
-[[ $version =~ ^1[3-9]([.][0-9]+)?$ ]] || { echo 'usage: postgresql.sh VERSION, 13 to 19, or a minor version such as 16.10' >&2; exit 2; }
+[[ $version != stable ]] || version=$stable
+[[ $version =~ ^1[3-9]([.][0-9]+)?$ ]] || { echo 'usage: postgresql.sh VERSION: 13 to 19, stable, or a minor version such as 16.10' >&2; exit 2; }
 # shellcheck source=deploy/lib/unpack.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/unpack.sh"
 
@@ -20,8 +22,9 @@ done
 
 # $@: the releases to look in; the last one has PostgreSQL.
 from_debian() {
-  local new=$work/new
-  unpack_debian "postgresql-$version" "$@"
+  local new=$work/new packages=postgresql-$version
+  [[ $version != "$stable" ]] || packages+=" postgresql-$version-cron"
+  unpack_debian "$packages" "$@"
   mkdir -p "$new"/usr/{lib,share}
   mv "$work/tree/usr/lib/postgresql" "$new/usr/lib"
   mv "$work/tree/usr/share/postgresql" "$new/usr/share"

@@ -69,7 +69,7 @@ prerequisites_no_java25() {
 }
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
-# procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
+# procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, chromium,
 # promtool, pgbouncer, pg_cron, curl, openssl, rpm, jq, gcc, ansible, ansible-lint.
 prerequisites_install() {
   local name packages=()
@@ -96,7 +96,6 @@ prerequisites_install() {
       passt) prerequisites_on_path pasta || packages+=(passt) ;;
       etcd) prerequisites_on_path etcd || packages+=(etcd-server) ;;
       patroni) prerequisites_on_path patroni || packages+=(patroni python3-etcd) ;;
-      pgbackrest) prerequisites_on_path pgbackrest || packages+=(pgbackrest) ;;
       pg_cron) # for the newest PostgreSQL, if the release has it
         name=$(server_programs) || continue
         name=${name%/bin}
@@ -118,6 +117,14 @@ prerequisites_install() {
     "$prerequisites_maven" --unpack >/dev/null || exit 2
     hash -r
   fi
+}
+
+# prerequisites_test_servers VERSION unpacks this PostgreSQL for the tests, and sets $postgresql to the
+# directory of its programs. The distribution's pgBackRest can be too old for it, so the newest comes first on the PATH.
+prerequisites_test_servers() {
+  local lib=${prerequisites_maven%/*} pgbackrest
+  postgresql=$("$lib/postgresql.sh" "$1") && pgbackrest=$("$lib/pgbackrest.sh" newest) || exit
+  export PATH=${pgbackrest%/*}:$PATH
 }
 
 prerequisites_has_current_maven() {

@@ -6,7 +6,7 @@ source "$root/deploy/lib/build.sh"
 
 program_run() {
   exec "$java25/bin/java" -XX:+UseSerialGC -Xmx512m "${program_flags[@]}" --enable-native-access=ALL-UNNAMED \
-    -Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8 -Dbasedir="$module" \
+    -Dstdout.encoding=UTF-8 -Dstderr.encoding=UTF-8 -Dbasedir="$module" ${postgresql:+"-Dtests.postgresql=$postgresql"} \
     -cp "$(printf '%s:' "$module"/target/matriarch-multi-jvm-tests-*.jar)$module/target/lib/*" "$@"
 }
 
@@ -23,6 +23,7 @@ program() {
   export PATH=$PATH:/usr/sbin:/sbin
   # shellcheck disable=SC2086 # Several words.
   prerequisites_install $packages
+  prerequisites_test_servers stable
   JAVA25_HOME=$java25 build_quietly programs
   program_run "$class" "$@"
 }

@@ -33,6 +33,7 @@ final class ArchivingPair implements AutoCloseable {
   private final TestAgent.Hub hub = new TestAgent.Hub(kit);
   private final Path shared = TestPlace.directory("matriarch-actors");
   private final TestMount disk = TestMount.at(shared.resolve("archive"), 64);
+  private final Path programs;
   private final String command;
   private final String identifier;
   final TestAgent old;
@@ -43,12 +44,14 @@ final class ArchivingPair implements AutoCloseable {
    */
   ArchivingPair(String kind) throws Exception {
     Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
+    var version = kind.equals(BOTH) ? "2.45" : kind;
+    programs = TestPrograms.forPgBackRest(version);
     var pgBackRest =
         kind.endsWith(SHELL)
             ? Optional.<String>empty()
             : Optional.of(
                 "%s --stanza=main --repo1-path=%s --pg1-path=$PWD --log-level-file=off"
-                    .formatted(program(kind.equals(BOTH) ? "2.45" : kind), disk.path()));
+                    .formatted(program(version), disk.path()));
     command =
         pgBackRest
             .map(it -> "%s --process-max=2 %s archive-push %%p".formatted(it, Spool.PUSH.options()))
@@ -107,7 +110,7 @@ final class ArchivingPair implements AutoCloseable {
   private TestAgent agent(String name, String parameters) throws IOException {
     var root = TestPlace.directory("matriarch-actors");
     return new TestAgent(
-        kit, new TestHost(name, root, parameters, "initdb: [{wal-segsize: 1}]", ""), hub);
+        kit, new TestHost(name, root, parameters, "initdb: [{wal-segsize: 1}]", "", programs), hub);
   }
 
   /** Returns the name of the segment, which no compression brings below 32 kB. */

@@ -38,6 +38,7 @@ final class FormerPrimary implements AutoCloseable {
   private final Path successorRoot = TestPlace.directory("matriarch-actors");
   private final Path shared = Files.createDirectory(successorRoot.resolve("shared"));
   private final Path archive = shared.resolve("archive");
+  private final Path programs;
   private final String restoreCommand;
   private final Optional<String> identifier;
   private TestAgent agent;
@@ -55,6 +56,7 @@ final class FormerPrimary implements AutoCloseable {
     for (var directory : List.of(successorRoot, shared, Files.createDirectory(archive))) {
       Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
     }
+    programs = TestPrograms.forPgBackRest(kind);
     var pgBackRest =
         kind.equals(SHELL)
             ? Optional.<String>empty()
@@ -89,7 +91,7 @@ final class FormerPrimary implements AutoCloseable {
     host.execute("CREATE TABLE t (n serial)");
     shell(
         "%s %s -U repl -p %d --checkpoint=fast --wal-method=none --no-sync -D %s/backup"
-            .formatted(login, TestPrograms.BINARIES.program("pg_basebackup"), port, shared));
+            .formatted(login, programs.resolve("pg_basebackup"), port, shared));
     Files.createFile(shared.resolve("down"));
     for (var n = 0; n < 3; n++) {
       lacking.add(write(host));
@@ -109,8 +111,8 @@ final class FormerPrimary implements AutoCloseable {
                 .isPresent());
   }
 
-  private static TestHost host(String name, Path root, String parameters) throws IOException {
-    return new TestHost(name, root, parameters, "initdb: [{wal-segsize: 1}]", "");
+  private TestHost host(String name, Path root, String parameters) throws IOException {
+    return new TestHost(name, root, parameters, "initdb: [{wal-segsize: 1}]", "", programs);
   }
 
   /** Inserts a row, and returns its completed segment. */
@@ -228,7 +230,7 @@ final class FormerPrimary implements AutoCloseable {
         backup.resolve("postgresql.auto.conf"),
         "restore_command = '%s'\narchive_mode = off\nhot_standby = off\nport = %d\nhba_file = '%s'\n"
             .formatted(restoreCommand, FreePorts.next(), backup.resolve("pg_hba.conf")));
-    var control = TestPrograms.BINARIES.program("pg_ctl");
+    var control = programs.resolve("pg_ctl").toString();
     shell(
         ("cd %s && touch recovery.signal && %s -D . -l log start >/dev/null"
                 + " && while test -e recovery.signal -a -e postmaster.pid; do sleep 0.1; done"

@@ -50,15 +50,8 @@ abstract class RepositoryScenario {
       Class<? extends RepositoryScenario> scenario, Path folder, String version, String name)
       throws IOException {
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
-    // The oldest pgBackRest knows no later PostgreSQL.
-    var postgres =
-        version.equals("2.33")
-            ? TestPrograms.unpacked("postgresql", "13")
-            : TestPrograms.BINARIES.directory();
     var environment =
         Map.of(
-            "JAVA_TOOL_OPTIONS",
-            "-Dtests.postgresql=" + postgres,
             "PATH",
             TestPrograms.unpacked("pgbackrest", version).getParent() + ":" + System.getenv("PATH"),
             "PGHOST",
@@ -68,7 +61,12 @@ abstract class RepositoryScenario {
             "PGBACKREST_CONFIG_INCLUDE_PATH",
             folder.toString());
 
-    var output = ChildJvm.run(scenario, environment, List.of(folder.toString(), name));
+    var output =
+        ChildJvm.run(
+            TestPrograms.forPgBackRest(version),
+            scenario,
+            environment,
+            List.of(folder.toString(), name));
     assertThat(output).contains("the scenario has passed");
     return output;
   }

@@ -2,6 +2,7 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.postgres.Outcome;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,21 @@ public final class ChildJvm {
   /** As above, through the command {@code prefix}. */
   public static String run(
       List<String> prefix, Class<?> main, Map<String, String> environment, List<String> arguments) {
+    return run(prefix, TestPrograms.BINARIES.directory(), main, environment, arguments);
+  }
+
+  /** As above, with these binaries as those of {@link TestPrograms}. */
+  public static String run(
+      Path postgres, Class<?> main, Map<String, String> environment, List<String> arguments) {
+    return run(List.of(), postgres, main, environment, arguments);
+  }
+
+  private static String run(
+      List<String> prefix,
+      Path postgres,
+      Class<?> main,
+      Map<String, String> environment,
+      List<String> arguments) {
     var argv = new ArrayList<>(prefix);
     argv.addAll(
         List.of(
@@ -31,6 +47,7 @@ public final class ChildJvm {
             "-XX:+ExitOnOutOfMemoryError",
             "-XX:TieredStopAtLevel=1",
             "--enable-native-access=ALL-UNNAMED",
+            "-Dtests.postgresql=" + postgres,
             "-cp",
             System.getProperty("java.class.path"),
             main.getName()));

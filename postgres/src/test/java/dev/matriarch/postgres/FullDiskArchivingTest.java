@@ -19,7 +19,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FullDiskArchivingTest {
   @ParameterizedTest
   @ValueSource(strings = {"2.45", "newest"})
-  void aFullWalDiskIsArchivedAndAFullRepositoryIsTriedOnce(String version) throws Exception {
+  void aFullWalDiskIsArchivedAndAFullRepositoryIsTriedOnce(String version) {
+    ChildJvm.run(TestPrograms.forPgBackRest(version), getClass(), Map.of(), List.of(version));
+  }
+
+  /** In a JVM of its own, whose PostgreSQL this version of pgBackRest supports. */
+  static void main(String[] arguments) throws Exception {
+    var version = arguments[0];
     try (var server = TestInstance.create();
         var wal = TestMount.at(server.root.resolve("wal"), 40);
         var repository = TestMount.at(server.root.resolve("repository"), 8)) {

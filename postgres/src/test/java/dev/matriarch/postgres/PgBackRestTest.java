@@ -23,11 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("postgres")
 class PgBackRestTest {
-  /** The installed pgBackRest may not know an unpacked PostgreSQL. */
-  private static final Path PROGRAM =
-      TestPrograms.BINARIES.directory().startsWith("/usr")
-          ? Path.of("/usr/bin/pgbackrest")
-          : TestPrograms.unpacked("pgbackrest", "newest");
+  private static final Path PROGRAM = TestPrograms.unpacked("pgbackrest", "newest");
 
   private static long deadline() {
     return HostClock.bootMillis() + 600_000;

@@ -30,6 +30,15 @@ public final class TestPrograms {
 
   private TestPrograms() {}
 
+  /** The default PostgreSQL, or for an old pgBackRest the one of the same Debian release. */
+  public static Path forPgBackRest(String version) {
+    return switch (version) {
+      case "2.33" -> unpacked("postgresql", "13");
+      case "2.45" -> unpacked("postgresql", "15");
+      default -> BINARIES.directory();
+    };
+  }
+
   /** The path that a script of {@code deploy/lib} prints for this version of a program. */
   public static Path unpacked(String program, String version) {
     var script = Path.of("../deploy/lib/%s.sh".formatted(program)).toAbsolutePath().toString();

@@ -27,11 +27,12 @@ record BackedUpServer(Path folder, TestHost host, PgBackRest pgBackRest) impleme
 
   /** In a JVM of its own, because pgBackRest and its files are found through the environment. */
   static void run(Class<?> scenario, Path folder, String version) throws IOException {
+    run(scenario, folder, version, TestPrograms.forPgBackRest(version));
+  }
+
+  static void run(Class<?> scenario, Path folder, String version, Path postgres)
+      throws IOException {
     var program = TestPrograms.unpacked("pgbackrest", version);
-    var postgres =
-        version.equals("2.33")
-            ? TestPrograms.unpacked("postgresql", "13")
-            : TestPrograms.BINARIES.directory();
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
     var environment =
         Map.of(

@@ -29,7 +29,9 @@ class BackupFormatTest {
   @ValueSource(strings = {"2.33", "2.45", "newest"})
   void aNewRepositoryGetsTheBestFormatAndAnExistingOneKeepsItsOwn(String version)
       throws IOException {
-    BackedUpServer.run(Scenario.class, folder, version);
+    // With the newest pgBackRest, a member that has 2.45 is added.
+    var oldest = version.equals("newest") ? "2.45" : version;
+    BackedUpServer.run(Scenario.class, folder, version, TestPrograms.forPgBackRest(oldest));
   }
 
   record Scenario(BackedUpServer server) {

@@ -95,7 +95,12 @@ class TrialRestoreTest {
               program.getParent() + ":" + System.getenv("PATH"),
               "PGBACKREST_CONFIG",
               folder + "/conf");
-      assertThat(ChildJvm.run(Scenario.class, environment, List.of(folder.toString(), scenario)))
+      assertThat(
+              ChildJvm.run(
+                  TestPrograms.forPgBackRest(version),
+                  Scenario.class,
+                  environment,
+                  List.of(folder.toString(), scenario)))
           .endsWith("passed");
     }
   }

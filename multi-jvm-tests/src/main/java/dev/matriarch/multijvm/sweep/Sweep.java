@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.sweep;
 
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.report.Report;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -114,7 +115,12 @@ public final class Sweep {
     var begun = System.nanoTime();
     var done = 0;
     var cluster = Optional.<SweptCluster>empty();
+    var usual = PostgresPrograms.usual();
     try {
+      if (pgBackRest.equals("2.45")) {
+        // The newest version that it supports.
+        PostgresPrograms.of(15).makeUsual();
+      }
       for (var next : cases) {
         var elapsed = Duration.ofNanos(System.nanoTime() - begun);
         if (elapsed.compareTo(time) > 0) {
@@ -140,6 +146,7 @@ public final class Sweep {
         }
       }
     } finally {
+      usual.makeUsual();
       cluster.ifPresent(SweptCluster::close);
     }
   }

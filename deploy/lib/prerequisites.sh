@@ -70,7 +70,7 @@ prerequisites_no_java25() {
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
 # procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, chromium,
-# promtool, pgbouncer, pg_cron, curl, openssl, rpm, jq, gcc, ansible, ansible-lint.
+# promtool, alertmanager, pgbouncer, pg_cron, curl, openssl, rpm, jq, gcc, ansible, ansible-lint.
 prerequisites_install() {
   local name packages=()
   for name in "$@"; do
@@ -105,6 +105,7 @@ prerequisites_install() {
         ;;
       chromium) prerequisites_on_path chromium || packages+=(chromium fonts-liberation) ;;
       promtool) prerequisites_on_path promtool || packages+=(prometheus) ;;
+      alertmanager) prerequisites_on_path prometheus-alertmanager || packages+=(prometheus-alertmanager) ;;
       shellcheck) prerequisites_on_path shellcheck || packages+=(shellcheck) ;;
       gcc) { prerequisites_on_path gcc && [[ -e /usr/include/signal.h ]]; } || packages+=(gcc libc6-dev) ;;
       git) prerequisites_on_path git || packages+=(git) ;;
@@ -159,7 +160,7 @@ prerequisites_install_packages() {
   prerequisites_apt "$@"
   prerequisites_release_services
   local package service
-  for package in haproxy pgbouncer etcd-server; do
+  for package in haproxy pgbouncer etcd-server prometheus-alertmanager; do
     service=${package%-server}
     if [[ " $* " == *" $package "* ]] && systemctl disable "$service" >/dev/null 2>&1; then
       say "the service $service is disabled. To enable it, run: systemctl enable --now $service"

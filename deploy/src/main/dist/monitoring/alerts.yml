@@ -1,12 +1,43 @@
 # Prometheus alerting rules for any number of clusters. In prometheus.yml, set rule_files: [/etc/prometheus/matriarch-alerts.yml]
 # The "manual" annotation names the section of the manual that describes what to do.
+# One event gives one alert. The rules read the results of those above them, so keep their order, and keep them in one group.
 groups:
   - name: matriarch
     rules:
-      - alert: MatriarchClusterDown
-        # Under another job name than "matriarch", a cluster is remembered for a day.
+      - record: matriarch:condition
+        # An agent that has lost a leader which others know does not speak for the cluster. Other metrics call the member "name".
         expr: >-
-          (max by (job, scope) (last_over_time(matriarch_term[1d])) unless on (scope) matriarch_term)
+          label_replace(max by (scope, code, member, severity) (matriarch_condition{severity!="note"}
+          unless on (scope, name) (patroni_cluster_unlocked == 1 and on (scope) patroni_cluster_unlocked == 0)), "name", "$1", "member", "(.*)")
+      - record: matriarch:lost_leader
+        # A failover whose old leader has been unreachable ever since.
+        expr: >-
+          max by (scope, from, to, timeline, reason) (matriarch_failover_age_seconds < 60 or matriarch:lost_leader)
+          and on (scope, from) label_replace(matriarch:condition{code="member_unreachable"}, "from", "$1", "member", "(.*)")
+      - record: matriarch:consequence
+        # The conditions that follow from another one, whose alert names them. An alarm follows only from another alarm.
+        expr: >-
+          (matriarch:condition{code=~"not_replicating|rehearsal_failed"} and on (scope, member)
+            matriarch:condition{code=~"disk_full|data_rejected|logins_failing|login_refused|operation_failed|ahead_of_leader"})
+          or (matriarch:condition{code="rehearsal_failed"} and on (scope, member) matriarch:condition{code="not_replicating"})
+          or (matriarch:condition{code="leader_not_ready"} and on (scope, member) matriarch:condition{code="commits_failing", severity="alarm"})
+          or (matriarch:condition{code=~"not_replicating|rehearsal_failed|no_failover_candidate|pgbouncer_locked_out|virtual_ip_failing"} and on (scope)
+            matriarch:condition{code=~"no_leader|leader_not_ready|commits_failing|primary_unreachable"})
+          or (matriarch:condition{code=~"quorum_at_risk|no_failover_candidate|second_site_missing", severity="warning"} and on (scope)
+            matriarch:condition{code=~"member_unreachable|dcs_failing|not_replicating|rebuilding|rebuild_waiting|cannot_be_promoted|rehearsal_failed"})
+      - alert: MatriarchFailover
+        expr: max by (scope, from, to, timeline, reason) (last_over_time(matriarch_failover_age_seconds[1m]) < 600 or matriarch:lost_leader)
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.scope }}: failover from {{ $labels.from }} to {{ $labels.to }}: {{ $labels.reason }}
+            {{- if printf "matriarch:lost_leader{scope=%q,timeline=%q}" $labels.scope $labels.timeline | query }}; member_unreachable on {{ $labels.from }}
+            {{- range printf "max by (code) (matriarch:consequence{scope=%q})" $labels.scope | query | sortByLabel "code" }}; {{ .Labels.code }}{{ end }}{{ end }}
+          manual: operation/troubleshooting.md#why-did-it-fail-over
+      - alert: MatriarchClusterDown
+        # Unless the targets have the labels that print-config gives them, a cluster's name is remembered for a day.
+        expr: >-
+          (max by (job, scope) (last_over_time(matriarch_term[1d]) or up{job="matriarch", scope!=""}) unless on (scope) matriarch_term)
           or on (job) max by (job) (up{job="matriarch"}) == 0
         for: 15s
         labels: {severity: critical}
@@ -14,95 +45,86 @@ groups:
           summary: "{{ or $labels.scope $labels.job }}: no agent answers"
           manual: operation/troubleshooting.md#member-unreachable
       - alert: MatriarchAgentDown
-        expr: up{job="matriarch"} == 0 or (up == 0 and on (job, instance) last_over_time(matriarch_term[1d]))
-        for: 30s
+        expr: >-
+          ((up == 0) * on (job, instance) group_left (scope, name) topk by (job, instance) (1, last_over_time(matriarch_term[1d]))
+            or on (job, instance) up{job="matriarch"} == 0)
+          unless on (scope, name) matriarch:condition{code="member_unreachable"}
+          unless on (job, scope) ALERTS{alertname="MatriarchClusterDown"}
+        for: 40s
         labels: {severity: warning}
         annotations:
-          summary: "the agent at {{ $labels.instance }} does not answer"
+          summary: "{{ or $labels.scope $labels.job }}: Prometheus cannot reach the agent {{ with $labels.name }}of {{ . }} {{ end }}at {{ $labels.instance }}"
           manual: operation/troubleshooting.md#member-unreachable
-      - alert: MatriarchCondition
-        # An agent that has lost a leader which others know does not speak for the cluster.
+      - alert: MatriarchLeaderNotKnown
         expr: >-
-          max by (scope, code, member, severity) (matriarch_condition{severity!="note"}
-          unless on (scope, name) (patroni_cluster_unlocked == 1 and on (scope) patroni_cluster_unlocked == 0))
+          patroni_cluster_unlocked == 1 and on (scope) patroni_cluster_unlocked == 0
+          unless on (scope, name) matriarch:condition{code="member_unreachable"}
+        for: 40s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: {{ $labels.name }} knows no leader, although other members do"
+          manual: operation/troubleshooting.md#member-unreachable
+      - alert: MatriarchNoPrimary
+        expr: >-
+          max by (scope) (patroni_primary) < 1 unless max by (scope) (patroni_standby_leader) == 1
+          unless on (scope) matriarch:condition{code=~"no_leader|leader_not_ready|commits_failing|cluster_stopped"}
+          unless on (scope) ALERTS{alertname="MatriarchAgentDown"}
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: no primary is accepting writes"
+          manual: operation/troubleshooting.md#no-leader
+      - alert: MatriarchArchiveHole
+        expr: max by (scope) (matriarch_archive_hole) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: the WAL archive has a hole after the last good backup; run matriarch backup"
+          manual: production/backup.md#backup-health
+      - alert: MatriarchSlotLost
+        expr: max by (scope, slot) (matriarch_slot_state{state="lost"}) > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: slot {{ $labels.slot }} is lost, and its consumer must be reinitialized"
+          manual: production/replication-slots.md#a-lost-slot
+      - alert: MatriarchCondition
+        # What another alert covers does not begin to fire. If it fires already it goes on, because it has not been resolved.
+        expr: >-
+          max by (scope, code, member, severity) (matriarch:condition) unless on (scope, code, member) (
+            (matriarch:consequence
+              or (matriarch:condition{code="member_unreachable"} and on (scope, member) label_replace(matriarch:lost_leader, "member", "$1", "from", "(.*)"))
+              or (matriarch:condition{code="backup_problem"} and on (scope) ALERTS{alertname="MatriarchArchiveHole"})
+              or (matriarch:condition{code="slot_lost"} and on (scope) ALERTS{alertname="MatriarchSlotLost"}))
+            unless on (scope, code, member) ALERTS{alertname="MatriarchCondition", alertstate="firing"})
         for: 15s
         labels:
           severity: '{{ if eq $labels.severity "alarm" }}critical{{ else }}warning{{ end }}'
         annotations:
-          summary: "{{ $labels.scope }}: {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}; run matriarch list for details"
+          summary: >-
+            {{ $labels.scope }}: {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}
+            {{- range printf "max by (code) (matriarch:consequence{scope=%q,code!=%q})" $labels.scope $labels.code | query | sortByLabel "code" }}; {{ .Labels.code }}{{ end }};
+            run matriarch list for details
           manual: reference/conditions.md#codes
       - alert: MatriarchDiskFilling
-        # A disk that is already nearly full is the condition disk_low.
-        expr: matriarch_disk_free_bytes < 0.4 * matriarch_disk_size_bytes and predict_linear(matriarch_disk_free_bytes[1h], 6 * 3600) < 0
+        expr: >-
+          matriarch_disk_free_bytes < 0.4 * matriarch_disk_size_bytes and predict_linear(matriarch_disk_free_bytes[1h], 6 * 3600) < 0
+          unless on (scope, name) matriarch:condition{code=~"disk_low|disk_full"}
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: the {{ $labels.volume }} volume of {{ $labels.name }} will be full within 6 hours"
           manual: operation/troubleshooting.md#disk-full
-      - alert: MatriarchNoPrimary
-        expr: max by (scope) (patroni_primary) < 1 unless max by (scope) (patroni_standby_leader) == 1
-        for: 10s
-        labels: {severity: critical}
-        annotations:
-          summary: '{{ $labels.scope }}: no primary is accepting writes{{ if printf "matriarch_condition{scope=%q,code=%q}" $labels.scope "cluster_stopped" | query }}; the cluster was stopped with matriarch stop-cluster{{ end }}'
-          manual: operation/troubleshooting.md#no-leader
-      - alert: MatriarchCommitsFail
-        expr: max by (scope) (matriarch_commits_failing_seconds) > 2
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.scope }}: commits are failing on the primary"
-          manual: operation/troubleshooting.md#commits-hang
-      - alert: MatriarchNobodyCouldTakeOver
-        expr: max by (scope) (matriarch_successor) < 1 and max by (scope) (patroni_is_paused) < 1
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: no standby could be promoted if the leader failed now"
-          manual: operation/troubleshooting.md#no-failover-candidate-or-quorum-at-risk
-      - alert: MatriarchRehearsalFailed
-        expr: matriarch_rehearsal_failed > 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: {{ $labels.name }} failed its failover rehearsal; run matriarch list for the reason"
-          manual: operation/troubleshooting.md#failover-rehearsal-fails
-      - alert: MatriarchMemberNotHeard
-        expr: max by (scope) (matriarch_members_heard) < max by (scope) (max_over_time(matriarch_members_heard[1d]))
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: a member has become unreachable within the last day"
-          manual: operation/troubleshooting.md#member-unreachable
-      - alert: MatriarchLeaderNotKnown
-        expr: patroni_cluster_unlocked > 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.scope }}: no leader is known to {{ $labels.name }}{{ if printf "matriarch_condition{scope=%q,code=%q}" $labels.scope "cluster_stopped" | query }}; the cluster was stopped with matriarch stop-cluster{{ end }}'
-          manual: operation/troubleshooting.md#no-leader
-      - alert: MatriarchReplicaDoesNotStream
-        expr: patroni_replica == 1 and patroni_postgres_streaming == 0 unless matriarch_replicating == 1
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: {{ $labels.name }} is not streaming"
-          manual: operation/troubleshooting.md#replica-is-not-streaming
-      - alert: MatriarchReplicaStalled
-        expr: max by (scope, name) (max_over_time(matriarch_replica_stalled[1m])) > 0
-        for: 3m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.scope }}: {{ $labels.name }} is stalled{{ with printf "matriarch_replica_stalled{scope=%q,name=%q}" $labels.scope $labels.name | query }}: {{ . | first | label "reason" }}{{ end }}'
-          manual: operation/troubleshooting.md#replica-is-not-streaming
       - alert: MatriarchReplicaBehind
-        expr: max by (scope) (patroni_xlog_location) - on (scope) group_right () (patroni_xlog_received_location > 0) > 268435456
+        expr: >-
+          max by (scope) (patroni_xlog_location) - on (scope) group_right () (patroni_xlog_received_location > 0) > 268435456
+          unless on (scope, name) matriarch:condition{code=~"replication_lag|not_replicating|rebuilding"}
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: the replication lag of {{ $labels.name }} is {{ $value | humanize1024 }}B"
           manual: operation/troubleshooting.md#replication-lag
       - alert: MatriarchCommitsAtRisk
-        expr: max by (scope) (matriarch_wal_at_risk_bytes) > 16777216
+        expr: max by (scope) (matriarch_wal_at_risk_bytes) > 16777216 unless on (scope) matriarch:condition{code="replication_lag"}
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -110,30 +132,19 @@ groups:
           manual: production/replication-modes.md#failure-tolerance
       - alert: MatriarchCommitsUnreplicated
         expr: max by (scope) (matriarch_commits_unreplicated) > 0
+        for: 15s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: the primary is acknowledging commits without a synchronous standby"
           manual: production/replication-modes.md#strict-mode
-      - alert: MatriarchSourceNotReplicating
-        expr: patroni_standby_leader == 1 unless matriarch_replicating == 1
-        for: 2m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.scope }}: the standby leader {{ $labels.name }} is not replicating from the source cluster"
-          manual: production/standby-clusters.md#when-the-source-fails
-      - alert: MatriarchSecondSiteMissing
-        expr: max by (scope) (matriarch_second_site_missing) > 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: no synchronous standby is on a second site"
-          manual: production/sites.md#when-a-site-is-lost
       - alert: MatriarchSlotRetainsWal
-        expr: matriarch_slot_retained_bytes > 4 * 1024 * 1024 * 1024
+        expr: >-
+          max by (scope, slot) (matriarch_slot_retained_bytes) > 4 * 1024 * 1024 * 1024
+          unless on (scope) matriarch:condition{code="slot_retains_wal"}
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.scope }}: slot {{ $labels.slot }} retains {{ $value | humanize1024 }}B of WAL on {{ $labels.name }}"
+          summary: "{{ $labels.scope }}: slot {{ $labels.slot }} retains {{ $value | humanize1024 }}B of WAL"
           manual: production/replication-slots.md#retained-wal
       - alert: MatriarchSlotNotReady
         expr: matriarch_slot_state{type="logical", state="waiting"} > 0
@@ -142,41 +153,6 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: logical slot {{ $labels.slot }} would not survive a failover"
           manual: production/replication-slots.md#slot-states
-      - alert: MatriarchSlotLost
-        expr: matriarch_slot_state{state="lost"} > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.scope }}: slot {{ $labels.slot }} is lost, and its consumer must be reinitialized"
-          manual: production/replication-slots.md#a-lost-slot
-      - alert: MatriarchPgBouncerNotRouting
-        expr: matriarch_pgbouncer_routing == 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: PgBouncer on {{ $labels.name }} is down, or does not route to the primary"
-          manual: production/pgbouncer.md#pgbouncer-does-not-route
-      - alert: MatriarchBackupOverdue
-        expr: max by (scope) (time() - matriarch_backup_last_success_timestamp_seconds - matriarch_backup_max_age_seconds) > 0
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: no good backup is younger than backup.max_age"
-          manual: production/backup.md#backup-health
-      - alert: MatriarchBackupRepositoryError
-        expr: max by (scope) (matriarch_backup_repository_error) > 0
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: the backup repository cannot be used; run matriarch list for the reason"
-          manual: production/backup.md#backup-health
-      - alert: MatriarchRestoreTestFailed
-        expr: max by (scope) (matriarch_restore_test_failed) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: the last restore test failed; run matriarch list for the reason"
-          manual: production/backup.md#testing-a-restore
       - alert: MatriarchRestoreTestOverdue
         # The long "for" leaves a new cluster the time for its first weekly test.
         expr: time() - max by (scope) (max_over_time(matriarch_restore_test_last_success_timestamp_seconds[1h])) > 7 * 86400
@@ -191,26 +167,12 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: WAL archiving has been failing for 5 minutes"
           manual: production/backup.md#backup-health
-      - alert: MatriarchArchiveHole
-        expr: max by (scope) (matriarch_archive_hole) > 0
+      - alert: MatriarchCertificateExpiring
+        expr: matriarch_certificate_expiry_timestamp_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.scope }}: the WAL archive has a hole after the last good backup; run matriarch backup"
-          manual: production/backup.md#backup-health
-      - alert: MatriarchVoterDiskSlow
-        expr: matriarch_voter_save_seconds > 0.5
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: the disk of cluster.data_dir on {{ $labels.name }} is slow or full, which delays failovers"
-          manual: production/timeouts.md#slow-disks-and-links
-      - alert: MatriarchPaused
-        expr: max by (scope) (patroni_is_paused) > 0
-        for: 1h
-        labels: {severity: info}
-        annotations:
-          summary: '{{ $labels.scope }}: the cluster has been paused for an hour; automatic failover is disabled{{ if printf "matriarch_condition{scope=%q,code=%q}" $labels.scope "cluster_stopped" | query }}; the cluster was stopped with matriarch stop-cluster{{ end }}'
-          manual: operation/maintenance-mode.md#resuming
+          summary: "{{ $labels.scope }}: a certificate in {{ $labels.file }} on {{ $labels.name }} expires within a day, or has expired"
+          manual: production/tls.md#renewing-a-certificate
       - alert: MatriarchRestartPending
         expr: patroni_pending_restart > 0
         for: 1d
@@ -218,21 +180,3 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: {{ $labels.name }} needs a restart to apply changed parameters"
           manual: operation/restarts.md#restarting-postgresql
-      - alert: MatriarchLeaderChanged
-        expr: max by (scope) (changes(matriarch_term[10m])) > 0
-        labels: {severity: info}
-        annotations:
-          summary: "{{ $labels.scope }}: a leader election took place"
-          manual: operation/troubleshooting.md#why-did-it-fail-over
-      - alert: MatriarchCertificateExpiresSoon
-        expr: matriarch_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.scope }}: a certificate in {{ $labels.file }} on {{ $labels.name }} expires within 14 days"
-          manual: production/tls.md#renewing-a-certificate
-      - alert: MatriarchCertificateExpiring
-        expr: matriarch_certificate_expiry_timestamp_seconds - time() < 86400
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.scope }}: a certificate in {{ $labels.file }} on {{ $labels.name }} expires within a day, or has expired"
-          manual: production/tls.md#renewing-a-certificate

@@ -5,19 +5,19 @@ tests:
   # One member vanishes, then the other, beside a healthy cluster and a foreign target.
   - interval: 10s
     input_series:
-      - {series: 'up{job="db", instance="a"}', values: '1x5 0x17 1x5'}
+      - {series: 'up{job="db", instance="a"}', values: '1x3 0x19 1x5'}
       - {series: 'up{job="db", instance="b"}', values: '1x11 0x11 1x5'}
       - {series: 'up{job="db", instance="c"}', values: '1x30'}
       - {series: 'up{job="web", instance="w"}', values: '0x30'}
-      - {series: 'matriarch_term{job="db", instance="a", scope="main"}', values: '1x5 stale _x17 1x5'}
+      - {series: 'matriarch_term{job="db", instance="a", scope="main"}', values: '1x3 stale _x19 1x5'}
       - {series: 'matriarch_term{job="db", instance="b", scope="main"}', values: '1x11 stale _x11 1x5'}
       - {series: 'matriarch_term{job="db", instance="c", scope="well"}', values: '1x30'}
     alert_rule_test:
       - eval_time: 100s
         alertname: MatriarchAgentDown
         exp_alerts:
-          - exp_labels: {job: db, instance: a, severity: warning}
-            exp_annotations: {summary: 'the agent at a does not answer', manual: 'operation/troubleshooting.md#member-unreachable'}
+          - exp_labels: {job: db, instance: a, scope: main, severity: warning}
+            exp_annotations: {summary: 'main: Prometheus cannot reach the agent at a', manual: 'operation/troubleshooting.md#member-unreachable'}
       - {eval_time: 100s, alertname: MatriarchClusterDown}
       - eval_time: 150s
         alertname: MatriarchClusterDown
@@ -36,20 +36,6 @@ tests:
         exp_alerts:
           - exp_labels: {job: matriarch, severity: critical}
             exp_annotations: {summary: 'matriarch: no agent answers', manual: 'operation/troubleshooting.md#member-unreachable'}
-  # A planned stop is named, and only for its own cluster.
-  - interval: 10s
-    input_series:
-      - {series: 'patroni_primary{scope="stopped", name="a"}', values: '0x9'}
-      - {series: 'patroni_primary{scope="lost", name="a"}', values: '0x9'}
-      - {series: 'matriarch_condition{scope="stopped", name="a", code="cluster_stopped", severity="warning", member="a"}', values: '1x9'}
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: MatriarchNoPrimary
-        exp_alerts:
-          - exp_labels: {scope: stopped, severity: critical}
-            exp_annotations: {summary: 'stopped: no primary is accepting writes; the cluster was stopped with matriarch stop-cluster', manual: 'operation/troubleshooting.md#no-leader'}
-          - exp_labels: {scope: lost, severity: critical}
-            exp_annotations: {summary: 'lost: no primary is accepting writes', manual: 'operation/troubleshooting.md#no-leader'}
   # In "cut", only c has lost the leader.
   - interval: 10s
     input_series:

@@ -5,17 +5,9 @@ tests:
   - interval: 1d
     input_series:
       - {series: 'matriarch_restore_test_last_success_timestamp_seconds{scope="well", name="a"}', values: '0x6 604800x6 1209600x6'}
-      - {series: 'matriarch_restore_test_failed{scope="well", name="a"}', values: '0x20'}
       - {series: 'matriarch_restore_test_last_success_timestamp_seconds{scope="bad", name="b"}', values: '60x10'}
       - {series: 'matriarch_restore_test_last_success_timestamp_seconds{scope="bad", name="c"}', values: '_x10 60x10'}
-      - {series: 'matriarch_restore_test_failed{scope="bad", name="b"}', values: '0x6 1x3'}
     alert_rule_test:
-      - {eval_time: 6d, alertname: MatriarchRestoreTestFailed}
-      - eval_time: 8d
-        alertname: MatriarchRestoreTestFailed
-        exp_alerts:
-          - exp_labels: {scope: bad, severity: warning}
-            exp_annotations: {summary: 'bad: the last restore test failed; run matriarch list for the reason', manual: 'production/backup.md#testing-a-restore'}
       - {eval_time: 14d, alertname: MatriarchRestoreTestOverdue}
       - eval_time: 17d
         alertname: MatriarchRestoreTestOverdue

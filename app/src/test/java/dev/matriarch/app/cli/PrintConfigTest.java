@@ -95,6 +95,7 @@ final class PrintConfigTest {
     assertThat(text)
         .contains("'127.0.0.1:8008'", "'[::1]:8009'", "'127.0.0.3:8008'")
         .contains("evaluation_interval: 5s", "alertmanagers:")
+        .contains("honor_labels: true", "labels: {scope: 'main', name: 'witness'}")
         .containsOnlyOnce("https");
     accepts("promtool check config --syntax-only", text);
   }

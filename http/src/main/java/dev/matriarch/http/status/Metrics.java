@@ -19,8 +19,10 @@ import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.protocol.status.backup.RestoreTestReport;
 import dev.matriarch.protocol.status.failover.Failover;
 import dev.matriarch.protocol.status.failover.FailoverLog;
+import dev.matriarch.protocol.status.failover.FailoverPhase;
 import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.status.pooler.PoolerReport;
+import dev.matriarch.protocol.status.text.DisplayText;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncSetting;
 import java.time.Duration;
@@ -348,6 +350,26 @@ final class Metrics {
                 "matriarch_failover_phase_ms",
                 Map.of("phase", phase.text()),
                 Long.toString(took.toMillis())));
+    log.last().reversed().stream()
+        .filter(it -> !it.isPlanned() && it.phases().containsKey(FailoverPhase.PROMOTED))
+        .filter(it -> !it.from().equals(Optional.of(it.to())))
+        .findFirst()
+        .ifPresent(this::addAge);
+  }
+
+  /** The labels are the text of an alert. */
+  private void addAge(Failover it) {
+    var name = "matriarch_failover_age_seconds";
+    var labels = new LinkedHashMap<String, String>();
+    labels.put("from", it.from().map(NodeId::value).orElse("unknown"));
+    labels.put("to", it.to().value());
+    labels.put("timeline", Integer.toString(it.timeline()));
+    labels.put(
+        "reason",
+        DisplayText.cause(it.causeInBrief()) + it.evidence().map(" (%s)"::formatted).orElse(""));
+    var age = snapshot.orElseThrow().now().minus(it.reachedAt());
+    text.head(name, "Time since the last unplanned change of the leader to this member", "gauge");
+    text.sample(name, labels, Long.toString(Math.max(0, age.toSeconds())));
   }
 
   /** Each member reports for its own disk; only the leader judges the slots. */

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.http.exchange.Json;
+import dev.matriarch.protocol.election.state.Departure;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.failover.Failover;
+import dev.matriarch.protocol.status.failover.FailoverPhase;
 import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.status.server.WritePathStatus;
 import java.time.Duration;
@@ -14,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -113,6 +118,43 @@ class MetricsTest {
                 + " 1\n");
     assertThat(Metrics.page(Views.IDENTITY, Views.leader().picture()))
         .doesNotContain("matriarch_failover_info");
+  }
+
+  @Test
+  void onlyAnUnplannedChangeOfTheLeaderHasAnAgeAndASwitchoverDoesNotEndIt() {
+    var lost = promotion(Views.DB1, false, "the leader is lost", Optional.of("host unreachable"));
+    var planned =
+        promotion(
+            Views.DB1, true, "the leader handed over: " + Departure.REQUESTED, Optional.empty());
+    var reelected = promotion(Views.DB2, false, "the leader is lost", Optional.empty());
+
+    assertThat(pageAfter(lost, planned))
+        .contains(
+            "matriarch_failover_age_seconds{scope=\"main\",name=\"db2\",from=\"db1\",to=\"db2\","
+                + "timeline=\"3\",reason=\"the leader was lost (host unreachable)\"} 7\n");
+    assertThat(pageAfter(Views.won(5)))
+        .contains("reason=\"the leader stepped down: no commit has succeeded for 10 s\"}");
+    assertThat(pageAfter(planned, reelected)).doesNotContain("matriarch_failover_age_seconds");
+  }
+
+  private static String pageAfter(Failover... won) {
+    return Metrics.page(Views.IDENTITY, Views.leader().failovers(Views.log(won)).picture());
+  }
+
+  private static Failover promotion(
+      NodeId from, boolean released, String cause, Optional<String> evidence) {
+    return new Failover(
+        5,
+        3,
+        Optional.of(from),
+        Views.DB2,
+        released,
+        cause,
+        1,
+        new TreeMap<>(Map.of(FailoverPhase.PROMOTED, Duration.ofMillis(85))),
+        Views.leader().picture().orElseThrow().now().minusSeconds(7),
+        Failover.State.COMPLETE,
+        evidence);
   }
 
   @Test

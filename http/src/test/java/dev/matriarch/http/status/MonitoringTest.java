@@ -85,7 +85,23 @@ class MonitoringTest {
               .map(it -> it.replaceAll("[^\\p{L}\\p{N} _-]", "").replace(' ', '-'));
       assertThat(headings).contains(place.group(2));
     }
-    assertThat(text(DOCS.resolve("production/monitoring.md"))).contains(names);
+    assertThat(
+            Pattern.compile("(?m)^\\| `(Matriarch\\w+)`")
+                .matcher(text(DOCS.resolve("production/monitoring.md")))
+                .results()
+                .map(it -> it.group(1)))
+        .containsExactlyInAnyOrderElementsOf(names);
+  }
+
+  @Test
+  void everyConditionThatTheAlertsNameExists() throws IOException {
+    assertThat(
+            Pattern.compile("code=~?\"([^\"]+)")
+                .matcher(text(SHIPPED.resolve("alerts.yml")))
+                .results()
+                .flatMap(it -> Stream.of(it.group(1).split("\\|"))))
+        .contains("member_unreachable", "quorum_at_risk")
+        .isSubsetOf(Stream.of(ConditionCode.values()).map(ConditionCode::text).toList());
   }
 
   @Test
@@ -123,6 +139,7 @@ class MonitoringTest {
         "rules",
         "src/test/resources/monitoring/alerts-test.yml",
         "src/test/resources/monitoring/condition-alerts-test.yml",
+        "src/test/resources/monitoring/event-alerts-test.yml",
         "src/test/resources/monitoring/restore-alerts-test.yml");
   }
 

@@ -113,6 +113,10 @@ record Comparison(Scene scene, Prometheus prometheus, Commands commands) {
       if (named.isPresent() && complaints.stream().map(Complaint::text).noneMatch(named.get())) {
         wrong.add(source + " does not name the cause");
       }
+      if (complaints.size() > 1
+          && complaints.stream().anyMatch(it -> it.text().startsWith(Prometheus.FAILOVER))) {
+        wrong.add("the loss of the leader has more than one alert");
+      }
       if (effect == Effect.OUTAGE && complaints.stream().noneMatch(Complaint::isCritical)) {
         wrong.add(source + " does not treat the outage as critical");
       }

@@ -19,6 +19,8 @@ import java.util.Set;
 
 /** Prometheus on the clients' host, with the shipped rules. It ends with the cluster. */
 final class Prometheus {
+  static final String FAILOVER = "MatriarchFailover";
+
   /** Once a rule has fired, its pending alerts count if they are due in time. */
   private static final boolean QUICK = Boolean.getBoolean("health.quick");
 
@@ -57,7 +59,8 @@ final class Prometheus {
   }
 
   /**
-   * The alerts above the severity info that fire.
+   * The alerts above the severity info that fire. That of a failover outlasts the fault on purpose,
+   * and counts only while it reports the old leader as unreachable.
    *
    * @param withPending also the pending ones of fast rules, which would give the next fault a head
    *     start
@@ -81,11 +84,12 @@ final class Prometheus {
                 || (withPending
                     ? wait.compareTo(Comparison.LIMIT) < 0
                     : QUICK && fired.contains(name) && due.isBefore(deadline));
-        if (counts && !severity.equals("info")) {
+        var summary = alert.at("/annotations/summary").asText();
+        var isPast = name.equals(FAILOVER) && !summary.contains("member_unreachable");
+        if (counts && !isPast && !severity.equals("info")) {
           found.add(
               new Complaint(
-                  severity.equals("critical"),
-                  "%s %s: %s".formatted(name, state, alert.at("/annotations/summary").asText())));
+                  severity.equals("critical"), "%s %s: %s".formatted(name, state, summary)));
         }
       }
     }

@@ -44,7 +44,8 @@ public final class PrintConfigCommand extends ClusterCommand {
       throw new CliFailure("--pgbouncer requires haproxy, and a port from 1 to 65535");
     }
     try (var agents = agents()) {
-      var members = agents.cluster().members();
+      var cluster = agents.cluster();
+      var members = cluster.members();
       // A file without this member would route no client to it after a failover.
       for (var member : members) {
         if (member.knownApiUrl().isEmpty()) {
@@ -57,7 +58,7 @@ public final class PrintConfigCommand extends ClusterCommand {
           .print(
               switch (program) {
                 case HAPROXY -> haproxy(members, agents);
-                case PROMETHEUS -> prometheus(members);
+                case PROMETHEUS -> prometheus(cluster.scope(), members);
               });
       out().flush();
     }
@@ -96,7 +97,7 @@ public final class PrintConfigCommand extends ClusterCommand {
     return port;
   }
 
-  private static String prometheus(List<ClusterReport.Member> members) {
+  private static String prometheus(String scope, List<ClusterReport.Member> members) {
     var text =
         new StringBuilder(
             """
@@ -107,6 +108,7 @@ public final class PrintConfigCommand extends ClusterCommand {
             rule_files: [/etc/prometheus/matriarch-alerts.yml]      # a copy of alerts.yml
             scrape_configs:
               - job_name: matriarch
+                honor_labels: true      # the agents report the same scope and name
             """);
     if (members.stream().anyMatch(PrintConfigCommand::usesHttps)) {
       text.append(
@@ -114,12 +116,19 @@ public final class PrintConfigCommand extends ClusterCommand {
     }
     text.append("    static_configs:\n");
     for (var member : members) {
-      text.append("      - targets: ['%s']\n".formatted(api(member).format().replace("'", "''")));
-      if (usesHttps(member)) {
-        text.append("        labels: {__scheme__: https}\n");
-      }
+      text.append("      - targets: [%s]\n".formatted(quoted(api(member).format())));
+      text.append(
+          "        labels: {scope: %s, name: %s%s}\n"
+              .formatted(
+                  quoted(scope),
+                  quoted(member.name()),
+                  usesHttps(member) ? ", __scheme__: https" : ""));
     }
     return text.toString();
+  }
+
+  private static String quoted(String text) {
+    return "'" + text.replace("'", "''") + "'";
   }
 
   private static boolean usesHttps(ClusterReport.Member member) {

@@ -1,0 +1,249 @@
+# For `promtool test rules`: whole events, and all alerts that each of them gives. The faults begin at 10 s.
+rule_files: [../../../../../deploy/src/main/dist/monitoring/alerts.yml]
+evaluation_interval: 5s
+tests:
+  # The leader's host is dead for 12 minutes.
+  - interval: 5s
+    input_series:
+      - {series: 'up{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 0x143 1x9'}
+      - {series: 'matriarch_term{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 stale _x143 2x9'}
+      - {series: 'up{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1x155'}
+      - {series: 'matriarch_term{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1 1 2x153'}
+      - {series: 'patroni_primary{scope="main", name="a"}', values: '1 1 stale'}
+      - {series: 'patroni_primary{scope="main", name="b"}', values: '0 0 0 1x152'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="no_leader", severity="alarm"}', values: '_ _ 1 stale'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="member_unreachable", severity="warning", member="a"}', values: '_ _ 1x143 stale'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="quorum_at_risk", severity="warning"}', values: '_ _ _ 1x142 stale'}
+      - {series: 'matriarch_failover_age_seconds{scope="main", name="b", from="a", to="b", timeline="2", reason="the leader was lost (host unreachable)"}', values: '_ _ _ 0+5x152'}
+    promql_expr_test:
+      - expr: &fired group by (alertname, code, member) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 760s
+        exp_samples:
+          - {labels: '{alertname="MatriarchFailover"}', value: 1}
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: MatriarchFailover
+        exp_alerts:
+          - exp_labels: {scope: main, from: a, to: b, timeline: 2, reason: the leader was lost (host unreachable), severity: warning}
+            exp_annotations: {summary: 'main: failover from a to b: the leader was lost (host unreachable); member_unreachable on a; quorum_at_risk', manual: 'operation/troubleshooting.md#why-did-it-fail-over'}
+      - eval_time: 12m
+        alertname: MatriarchFailover
+        exp_alerts:
+          - exp_labels: {scope: main, from: a, to: b, timeline: 2, reason: the leader was lost (host unreachable), severity: warning}
+            exp_annotations: {summary: 'main: failover from a to b: the leader was lost (host unreachable); member_unreachable on a; quorum_at_risk', manual: 'operation/troubleshooting.md#why-did-it-fail-over'}
+      - {eval_time: 740s, alertname: MatriarchFailover}
+  # The old leader returns. Its next failure is another event.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_condition{scope="main", name="b", code="member_unreachable", severity="warning", member="a"}', values: '_ _ 1x9 stale _x11 1x9'}
+      - {series: 'matriarch_failover_age_seconds{scope="main", name="b", from="a", to="b", timeline="2", reason="the leader was lost (host unreachable)"}', values: '_ _ _ 0+5x40'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 110s
+        exp_samples:
+          - {labels: '{alertname="MatriarchFailover"}', value: 1}
+      - expr: *fired
+        eval_time: 150s
+        exp_samples:
+          - {labels: '{alertname="MatriarchFailover"}', value: 1}
+          - {labels: '{alertname="MatriarchCondition", code="member_unreachable", member="a"}', value: 1}
+    alert_rule_test:
+      - eval_time: 100s
+        alertname: MatriarchFailover
+        exp_alerts:
+          - exp_labels: {scope: main, from: a, to: b, timeline: 2, reason: the leader was lost (host unreachable), severity: warning}
+            exp_annotations: {summary: 'main: failover from a to b: the leader was lost (host unreachable)', manual: 'operation/troubleshooting.md#why-did-it-fail-over'}
+  # A switchover.
+  - interval: 5s
+    input_series:
+      - {series: 'up{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1x20'}
+      - {series: 'matriarch_term{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 2x18'}
+      - {series: 'patroni_primary{scope="main", name="a"}', values: '1 1 0x18'}
+      - {series: 'patroni_primary{scope="main", name="b"}', values: '0 0 0 1x17'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="no_leader", severity="alarm"}', values: '_ _ 1 stale'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="not_replicating", severity="warning", member="a"}', values: '_ _ 1 1 stale'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples: []
+  # The host of a standby dies, and the others notice it after a lease of 30 s. The targets have no labels.
+  - interval: 5s
+    input_series:
+      - {series: 'up{job="matriarch", instance="a:8008"}', values: '1 1 0x30'}
+      - {series: 'matriarch_term{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 stale'}
+      - {series: 'up{job="matriarch", instance="b:8008"}', values: '1x32'}
+      - {series: 'matriarch_term{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1x32'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="member_unreachable", severity="warning", member="a"}', values: '_x8 1x24'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="quorum_at_risk", severity="warning"}', values: '_x8 1x24'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="no_failover_candidate", severity="warning"}', values: '_x8 1x24'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 150s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="member_unreachable", member="a"}', value: 1}
+    alert_rule_test:
+      - eval_time: 55s
+        alertname: MatriarchCondition
+        exp_alerts:
+          - exp_labels: {scope: main, code: member_unreachable, member: a, severity: warning}
+            exp_annotations: {summary: 'main: member_unreachable on a; no_failover_candidate; quorum_at_risk; run matriarch list for details', manual: 'reference/conditions.md#codes'}
+  # Only Prometheus cannot reach the leader. The targets have no labels.
+  - interval: 5s
+    input_series:
+      - {series: 'up{job="matriarch", instance="a:8008"}', values: '1 1 0x30'}
+      - {series: 'matriarch_term{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 stale'}
+      - {series: 'up{job="matriarch", instance="b:8008"}', values: '1x32'}
+      - {series: 'matriarch_term{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1x32'}
+      - {series: 'patroni_primary{scope="main", name="a"}', values: '1 1 stale'}
+      - {series: 'patroni_primary{scope="main", name="b"}', values: '0x32'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 150s
+        exp_samples:
+          - {labels: '{alertname="MatriarchAgentDown"}', value: 1}
+    alert_rule_test:
+      - eval_time: 50s
+        alertname: MatriarchAgentDown
+        exp_alerts:
+          - exp_labels: {job: matriarch, instance: "a:8008", scope: main, name: a, severity: warning}
+            exp_annotations: {summary: 'main: Prometheus cannot reach the agent of a at a:8008', manual: 'operation/troubleshooting.md#member-unreachable'}
+  # No agent has ever answered, or not for days.
+  - interval: 5s
+    input_series:
+      - {series: 'up{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '0x20'}
+      - {series: 'up{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '0x20'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchClusterDown"}', value: 1}
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: MatriarchClusterDown
+        exp_alerts:
+          - exp_labels: {job: matriarch, scope: main, severity: critical}
+            exp_annotations: {summary: 'main: no agent answers', manual: 'operation/troubleshooting.md#member-unreachable'}
+  # A standby is cut off from the others, but not from Prometheus.
+  - interval: 5s
+    input_series:
+      - {series: 'patroni_cluster_unlocked{scope="main", name="a"}', values: '0 0 1x18'}
+      - {series: 'patroni_cluster_unlocked{scope="main", name="b"}', values: '0x20'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="member_unreachable", severity="warning", member="a"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="a", code="member_unreachable", severity="warning", member="b"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="a", code="no_leader", severity="alarm"}', values: '_ _ 1x18'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="member_unreachable", member="a"}', value: 1}
+  # It knows no leader, although the others reach it.
+  - interval: 5s
+    input_series:
+      - {series: 'patroni_cluster_unlocked{scope="main", name="a"}', values: '0 0 1x18'}
+      - {series: 'patroni_cluster_unlocked{scope="main", name="b"}', values: '0x20'}
+      - {series: 'matriarch_condition{scope="main", name="a", code="no_leader", severity="alarm"}', values: '_ _ 1x18'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchLeaderNotKnown"}', value: 1}
+  # No leader can be elected.
+  - interval: 5s
+    input_series:
+      - {series: 'patroni_cluster_unlocked{scope="main", name="b"}', values: '0 0 1x18'}
+      - {series: 'patroni_primary{scope="main", name="b"}', values: '1 1 0x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="no_leader", severity="alarm"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="not_replicating", severity="warning", member="b"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="not_replicating", severity="warning", member="c"}', values: '_ _ 1x18'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="no_leader"}', value: 1}
+    alert_rule_test:
+      - eval_time: 25s
+        alertname: MatriarchCondition
+        exp_alerts:
+          - exp_labels: {scope: main, code: no_leader, severity: critical}
+            exp_annotations: {summary: 'main: no_leader; not_replicating; run matriarch list for details', manual: 'reference/conditions.md#codes'}
+  # The cluster is stopped on purpose.
+  - interval: 5s
+    input_series:
+      - {series: 'patroni_primary{scope="main", name="b"}', values: '1 1 0x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="cluster_stopped", severity="warning", member="b"}', values: '_ _ 1x18'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="cluster_stopped", member="b"}', value: 1}
+  # No condition reports a primary that is down during a pause.
+  - interval: 5s
+    input_series:
+      - {series: 'patroni_primary{scope="main", name="b"}', values: '1 1 0x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="paused", severity="warning"}', values: '1x20'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="paused"}', value: 1}
+          - {labels: '{alertname="MatriarchNoPrimary"}', value: 1}
+  # A standby's disk is full. Its consequences hide neither an alarm, nor another member's fault, nor the code of a newer agent.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_condition{scope="main", name="b", code="disk_full", severity="warning", member="a"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="not_replicating", severity="warning", member="a"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="rehearsal_failed", severity="warning", member="a"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="no_failover_candidate", severity="warning"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="second_site_missing", severity="alarm"}', values: '_x10 1x10'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="not_replicating", severity="warning", member="c"}', values: '_x10 1x10'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="new_code", severity="warning", member="a"}', values: '_x10 1x10'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="restart_pending", severity="note", member="a"}', values: '1x20'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 45s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="disk_full", member="a"}', value: 1}
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="disk_full", member="a"}', value: 1}
+          - {labels: '{alertname="MatriarchCondition", code="second_site_missing"}', value: 1}
+          - {labels: '{alertname="MatriarchCondition", code="not_replicating", member="c"}', value: 1}
+          - {labels: '{alertname="MatriarchCondition", code="new_code", member="a"}', value: 1}
+  # A consequence that outlasts its cause fires.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_condition{scope="main", name="b", code="member_unreachable", severity="warning", member="a"}', values: '_ _ 1x7 stale'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="no_failover_candidate", severity="warning"}', values: '_ _ 1x18'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 60s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="member_unreachable", member="a"}', value: 1}
+      - expr: *fired
+        eval_time: 70s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="member_unreachable", member="a"}', value: 1}
+          - {labels: '{alertname="MatriarchCondition", code="no_failover_candidate"}', value: 1}
+  # An alert is not resolved by the arrival of a possible cause.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_condition{scope="main", name="b", code="no_failover_candidate", severity="warning"}', values: '1x20'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="member_unreachable", severity="warning", member="a"}', values: '_x10 1x10'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 100s
+        exp_samples: [{labels: '{}', value: 2}]
+  # A critical alert replaces the condition that has the same cause.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_archive_hole{scope="main", name="b"}', values: '0 0 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="backup_problem", severity="warning", member="b"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_slot_state{scope="main", name="b", slot="cdc", state="lost"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="slot_lost", severity="warning", member="b"}', values: '_ _ 1x18'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchArchiveHole"}', value: 1}
+          - {labels: '{alertname="MatriarchSlotLost"}', value: 1}

@@ -80,7 +80,7 @@ final class LogicalSlotKeeper {
   private Duration nextMarkAt = Duration.ZERO;
   private Optional<NodeId> leader = Optional.empty();
   private Optional<SlotFiles.Change> prepared = Optional.empty();
-  private Optional<Duration> restartNeededSince = Optional.empty();
+  private Optional<CopyRestarts.Need> need = Optional.empty();
   private Optional<Duration> restartedAt = Optional.empty();
 
   /**
@@ -111,7 +111,7 @@ final class LogicalSlotKeeper {
   void look(NodeState node, Duration now) {
     if (!leader.equals(node.leader())) {
       leader = node.leader();
-      restartNeededSince = Optional.empty();
+      need = Optional.empty();
       unstage();
     }
     var change = prepared;
@@ -135,17 +135,18 @@ final class LogicalSlotKeeper {
     var objection =
         CopyRestarts.objection(node.self(), node.members().all().values(), node.syncSet())
             .filter(_ -> plan.needsRestart() && !plan.isRestartRequested(node.dynamic().slots()));
-    obstacles = obstacles(plan, node.self(), objection);
-    if (!plan.needsRestart()) {
-      restartNeededSince = Optional.empty();
+    var postponement =
+        CopyRestarts.postponement(restartedAt.map(now::minus)).filter(_ -> !plan.fetch().isEmpty());
+    obstacles = obstacles(plan, node.self(), objection.or(() -> postponement));
+    var wasNeeded = need.isPresent();
+    need = CopyRestarts.Need.next(need, plan, view, now);
+    if (need.isEmpty()) {
       var knowsLeadersSlots =
           view.streams() && view.leader().flatMap(MemberStatus::slots).isPresent();
       if (stagedAt.isPresent() && knowsLeadersSlots) {
         unstage();
       }
-    } else if (restartNeededSince.isEmpty()) {
-      restartNeededSince = Optional.of(now);
-    } else if (change.isPresent()) {
+    } else if (wasNeeded && change.isPresent()) {
       stage(change.get(), now);
       if (objection.isEmpty() && isRestartDue(node, now)) {
         restart(change.get(), now);
@@ -194,12 +195,11 @@ final class LogicalSlotKeeper {
 
   private boolean isRestartDue(NodeState node, Duration now) {
     return node.tasks().asked().isEmpty()
-        && restartNeededSince
-            .filter(it ->
+        && need.filter(it ->
                 CopyRestarts.isDue(
                     node.self(),
                     node.members().all().values(),
-                    now.minus(it),
+                    it.waited(now),
                     restartedAt.map(now::minus)))
             .isPresent();
   }
@@ -324,7 +324,7 @@ final class LogicalSlotKeeper {
 
   private void report(List<String> failed) {
     var current = new ArrayList<>(failed);
-    if (failed.isEmpty() && restartNeededSince.isPresent()) {
+    if (failed.isEmpty() && need.isPresent()) {
       current.addAll(host.resources().slotFiles().skipped());
     }
     current.addAll(obstacles);

@@ -20,7 +20,9 @@ final class StatusLists {
         'sender', (SELECT pid FROM pg_stat_replication
                     WHERE pid = s.active_pid AND state IN ('catchup', 'streaming')),
         'awaited', s.slot_name = ANY (string_to_array(translate(
-          current_setting('synchronized_standby_slots', true), ' "', ''), ',')))
+          current_setting('synchronized_standby_slots', true), ' "', ''), ',')),
+        'expiring', now() - (to_jsonb(s) ->> 'inactive_since')::timestamptz
+          > nullif(current_setting('idle_replication_slot_timeout', true), '0')::interval / 2)
         ORDER BY s.slot_name) FROM pg_replication_slots s\
       """;
 
@@ -63,7 +65,8 @@ final class StatusLists {
               node.path("awaited").asBoolean(),
               Optional.of(node)
                   .filter(it -> it.path("slot_type").asText().equals("logical"))
-                  .map(StatusLists::decoding)));
+                  .map(StatusLists::decoding),
+              node.path("expiring").asBoolean()));
     }
     return List.copyOf(slots);
   }

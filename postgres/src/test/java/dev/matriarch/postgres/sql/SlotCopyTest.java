@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.file.SlotFiles;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.slot.LogicalPlan;
+import dev.matriarch.protocol.slot.SlotPlan;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -74,6 +76,50 @@ class SlotCopyTest {
       copy(primary, standby);
       assertThat(decoding(standby).twoPhase()).contains(true);
     }
+  }
+
+  @Test
+  void advancingACopyInPlaceKeepsItFromExpiring() throws Exception {
+    try (var fixture = new PgFixture()) {
+      var primary = fixture.copy("a");
+      primary.configure("wal_level = logical");
+      primary.start();
+      assumeTrue(
+          Integer.parseInt(primary.query("SHOW server_version_num")) >= 180_000,
+          "slots do not expire");
+      var standby = fixture.standby("b", primary);
+      primary.execute("SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')");
+      copy(primary, standby);
+      standby.execute("SELECT pg_create_physical_replication_slot('spare', true)");
+      assertThat(standby.status().slots()).hasSize(2).noneMatch(ReplicationSlot::expiring);
+      for (var timeout : List.of("1d", "1h", "1min")) {
+        assertThat(slotsWith(standby, timeout)).noneMatch(ReplicationSlot::expiring);
+      }
+      PgFixture.eventually(
+          () -> slotsWith(standby, "1s").stream().allMatch(ReplicationSlot::expiring));
+
+      var before = standby.query("SELECT clock_timestamp()");
+      var confirmed = decoding(standby).confirmed().orElseThrow();
+      PgFixture.assertDone(
+          slots(standby).apply(new LogicalPlan.Step.Advance("cdc", "postgres", confirmed)));
+      try (var connection = standby.connect()) {
+        var inPlace = new SlotPlan.Step.Advance("spare", Lsn.ZERO, true);
+        PgFixture.assertDone(MemberSlots.apply(connection, List.of(inPlace)));
+      }
+      assertThat(
+              standby.query(
+                  "SELECT bool_and(inactive_since > '%s') FROM pg_replication_slots"
+                      .formatted(before)))
+          .isEqualTo("t");
+    }
+  }
+
+  private static List<ReplicationSlot> slotsWith(PgFixture.Node node, String timeout)
+      throws Exception {
+    node.execute("ALTER SYSTEM SET idle_replication_slot_timeout = '%s'".formatted(timeout));
+    node.execute("SELECT pg_reload_conf()");
+    PgFixture.eventually(() -> node.query("SHOW idle_replication_slot_timeout").equals(timeout));
+    return node.status().slots();
   }
 
   private static void copy(PgFixture.Node primary, PgFixture.Node standby) throws Exception {

@@ -14,6 +14,8 @@ import java.util.Optional;
  * @param holdsRows it has an {@code xmin} or a {@code catalog_xmin}, which holds back vacuum
  * @param awaited {@code synchronized_standby_slots} names it
  * @param decoding absent: a physical slot
+ * @param expiring it has been inactive for half of {@code idle_replication_slot_timeout}. Advancing
+ *     it restarts that time, even if it does not move
  */
 public record ReplicationSlot(
     String name,
@@ -25,7 +27,8 @@ public record ReplicationSlot(
     boolean holdsRows,
     Optional<Long> catalogXmin,
     boolean awaited,
-    Optional<Decoding> decoding) {
+    Optional<Decoding> decoding,
+    boolean expiring) {
 
   /**
    * Since PostgreSQL 19, the slot of subscriptions with {@code retain_dead_tuples}. Only a primary
@@ -58,6 +61,32 @@ public record ReplicationSlot(
               && other.twoPhase.isPresent()
               && !twoPhase.equals(other.twoPhase));
     }
+  }
+
+  /** A slot that is not expiring. */
+  public ReplicationSlot(
+      String name,
+      boolean active,
+      boolean temporary,
+      Optional<Lsn> restartLsn,
+      boolean lost,
+      Optional<Integer> sender,
+      boolean holdsRows,
+      Optional<Long> catalogXmin,
+      boolean awaited,
+      Optional<Decoding> decoding) {
+    this(
+        name,
+        active,
+        temporary,
+        restartLsn,
+        lost,
+        sender,
+        holdsRows,
+        catalogXmin,
+        awaited,
+        decoding,
+        false);
   }
 
   /** An inactive, permanent physical slot. */

@@ -123,7 +123,9 @@ public record ArchiveRetention(
     var archived = isOwnTimeline && !input.isHeld() ? needed : at;
     var to = Math.min(Math.max(archived, affordable), replayed / size * size);
     var moves =
-        to > at ? List.<Step>of(new Step.Advance(SLOT, new Lsn(to), true)) : List.<Step>of();
+        to > at || slot.expiring()
+            ? List.<Step>of(new Step.Advance(SLOT, new Lsn(Math.max(to, at)), true))
+            : List.<Step>of();
     if (affordable > Math.max(needed, at)) {
       return new ArchiveRetention(moves, first, Optional.of(Cause.DISK_LIMIT), since);
     }
@@ -189,9 +191,7 @@ public record ArchiveRetention(
               .advise("Repair or speed up WAL archiving");
       case INVALIDATED ->
           missing("PostgreSQL has invalidated its slot " + SLOT)
-              .advise(
-                  "Repair or speed up WAL archiving, and check max_slot_wal_keep_size and"
-                      + " idle_replication_slot_timeout");
+              .advise("Repair or speed up WAL archiving, and check max_slot_wal_keep_size");
       case NO_FREE_SLOT -> missing("it has too few free replication slots").advise(RAISE_SLOTS_MAX);
     };
   }

@@ -16,8 +16,8 @@ public final class CreatedSlots {
   private CreatedSlots() {}
 
   /**
-   * The configured slots that are known to have existed. Under a leader that does not report its
-   * slots, such as Patroni, all may have.
+   * The configured slots that are known to have existed. Under a leader that does not report all
+   * its slots, such as Patroni, any may have.
    *
    * @param before the previous result
    */
@@ -28,7 +28,7 @@ public final class CreatedSlots {
   }
 
   private static boolean exists(SlotView view, String name) {
-    if (view.leader().isPresent() && view.leaderSlots().isEmpty()) {
+    if (view.leader().isPresent() && view.leaderSlots().map(it -> it.mayHide(name)).orElse(true)) {
       return true;
     }
     var slot =

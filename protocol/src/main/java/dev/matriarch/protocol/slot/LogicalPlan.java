@@ -144,9 +144,8 @@ public record LogicalPlan(
       drop(view, slot);
     } else if (copies.contains(slot.name())
         && !isBurden(view, slot)
-        && view.leaderSlots()
-            .filter(it -> it.isComplete() || it.find(slot.name()).isPresent())
-            .isPresent()) {
+        && view.leaderSlots().isPresent()
+        && !view.awaitsOriginal(slot)) {
       SlotCopies.originalOf(view, slot)
           .ifPresentOrElse(it -> advance(view, slot, it), () -> drop(view, slot));
     }
@@ -182,7 +181,8 @@ public record LogicalPlan(
         Collections.min(
             List.of(original.confirmed().orElseThrow(), view.replayed().orElse(Lsn.ZERO)));
     var lags = !SlotCopies.hasReached(copy, original.catalogXmin().orElse(0L));
-    if (view.isIdle(copy) && (to.compareTo(own) > 0 || (to.equals(own) && lags))) {
+    if (view.isIdle(copy)
+        && (to.compareTo(own) > 0 || (to.equals(own) && (lags || copy.expiring())))) {
       steps.add(new Step.Advance(copy.name(), copy.decoding().orElseThrow().database(), to));
     }
   }

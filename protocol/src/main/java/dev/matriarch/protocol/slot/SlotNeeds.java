@@ -102,7 +102,9 @@ public final class SlotNeeds {
     var follows =
         view.leaderSlots().filter(it -> isLeaders(view, name) || it.find(name).isPresent());
     if (!isChild && follows.isEmpty()) {
-      return Need.UNUSED;
+      return view.find(name).filter(view::awaitsOriginal).isPresent()
+          ? Need.UNDECIDED
+          : Need.UNUSED;
     }
     return view.streams() ? Need.SPARE : Need.UNDECIDED;
   }

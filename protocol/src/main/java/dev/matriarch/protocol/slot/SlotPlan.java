@@ -189,7 +189,8 @@ public record SlotPlan(
       var from = slot.restartLsn().orElseThrow();
       var onStandby = view.place() != SlotView.Place.PRIMARY;
       SlotNeeds.position(view, slot.name())
-          .filter(to -> to.bytes() >>> ADVANCE_BITS > from.bytes() >>> ADVANCE_BITS)
+          .filter(
+              to -> to.bytes() >>> ADVANCE_BITS > from.bytes() >>> ADVANCE_BITS || slot.expiring())
           .ifPresent(to -> steps.add(new Step.Advance(slot.name(), to, onStandby)));
     }
   }

@@ -2,7 +2,6 @@ package dev.matriarch.protocol.slot;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
-import dev.matriarch.protocol.status.server.SlotReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +85,6 @@ public record SlotUse(SortedMap<String, Sighting> slots) {
     return slots.entrySet().stream()
         .filter(it -> it.getValue().usedAt().isPresent())
         .map(Map.Entry::getKey)
-        .limit(SlotReport.SLOTS_MAX)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 }

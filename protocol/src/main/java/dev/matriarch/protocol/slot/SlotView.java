@@ -73,6 +73,14 @@ public record SlotView(
     return leader.flatMap(MemberStatus::slots);
   }
 
+  /**
+   * Whether this standby keeps its copy although the leader's report, which was cut, lacks the
+   * original. The copy cannot be advanced meanwhile, so it goes before the disk is in danger.
+   */
+  boolean awaitsOriginal(ReplicationSlot copy) {
+    return leaderSlots().filter(it -> it.mayHide(copy.name())).isPresent() && !threatensDisk(copy);
+  }
+
   UnlistedSlots unlisted() {
     return UnlistedSlots.of(settings.slots(), reachable.values(), used);
   }
@@ -97,6 +105,24 @@ public record SlotView(
   }
 
   boolean isIdle(ReplicationSlot slot) {
-    return !slot.active() && !slot.temporary() && !settings.slots().ignores(slot);
+    return !slot.active()
+        && !slot.temporary()
+        && (!settings.slots().ignores(slot) || isSuperseded(slot));
+  }
+
+  /**
+   * PostgreSQL synchronizes the leader's failover slots whatever {@code ignore_slots} says, so one
+   * of the same name on a standby has to make way, unless it has something that the leader's lacks.
+   */
+  private boolean isSuperseded(ReplicationSlot slot) {
+    return slot.hasFailover()
+        && leaderSlots()
+            .flatMap(it -> it.find(slot.name()))
+            .filter(it ->
+                it.isUsable()
+                    && it.decoding().filter(slot.decoding().orElseThrow()::differsFrom).isEmpty())
+            .flatMap(ReplicationSlot::confirmed)
+            .filter(it -> it.compareTo(slot.confirmed().orElse(Lsn.ZERO)) >= 0)
+            .isPresent();
   }
 }

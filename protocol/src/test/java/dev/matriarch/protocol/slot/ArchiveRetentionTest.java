@@ -172,6 +172,12 @@ class ArchiveRetentionTest {
   }
 
   @Test
+  void theSlotIsAdvancedInPlaceBeforeItExpires() {
+    scene.has(SlotScene.expiring(idle(SLOT, 10)));
+    assertThat(steps()).containsExactly(advance(10));
+  }
+
+  @Test
   void aPauseChangesNothing() {
     scene.paused = true;
     isArchivedBefore(12);

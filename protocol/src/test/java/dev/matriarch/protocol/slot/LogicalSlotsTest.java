@@ -19,6 +19,8 @@ import dev.matriarch.protocol.candidate.Ranking;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.postgres.WalSpace;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.settings.SlotSettings.Copying;
 import dev.matriarch.protocol.slot.LogicalPlan.Step;
 import dev.matriarch.protocol.sync.StandbyNames;
@@ -27,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class LogicalSlotsTest {
@@ -204,6 +208,78 @@ class LogicalSlotsTest {
     assertThat(
             CopyRestarts.isDue(A, members, Duration.ofHours(1), Optional.of(Duration.ofMinutes(9))))
         .isFalse();
+  }
+
+  @Test
+  void aRestartWaitsForTheSlotsThatAreStillToComeButNotForEver() {
+    var one =
+        new LogicalPlan(
+            List.of(),
+            new TreeSet<>(Set.of("x")),
+            new TreeSet<>(),
+            new TreeSet<>(),
+            new TreeSet<>());
+    var other = plan(standby(PLAIN).defines(false));
+    var settled = standby(PLAIN).defines(false).view();
+    var need = CopyRestarts.Need.next(Optional.empty(), one, settled, Duration.ZERO);
+    assertThat(need.orElseThrow().waited(Duration.ofSeconds(4))).isNegative();
+    need = CopyRestarts.Need.next(need, other, settled, Duration.ofSeconds(4));
+    need = CopyRestarts.Need.next(need, one, settled, Duration.ofSeconds(6));
+    assertThat(need.orElseThrow().waited(Duration.ofSeconds(9))).isZero();
+
+    var creating = standby().defines(false).view();
+    need = CopyRestarts.Need.next(need, one, creating, Duration.ofMinutes(1));
+    assertThat(need.orElseThrow().waited(Duration.ofSeconds(64))).isNegative();
+    need = CopyRestarts.Need.next(need, one, creating, Duration.ofMinutes(2));
+    assertThat(need.orElseThrow().waited(Duration.ofMinutes(2))).isZero();
+    assertThat(CopyRestarts.Need.next(need, plan(standby()), creating, Duration.ofHours(1)))
+        .isEmpty();
+  }
+
+  @Test
+  void aCopyThatACutReportDoesNotListIsKeptWhileTheDiskHasRoom() {
+    var scene = SlotScene.standbyOfCrowdedLeader().defines(false).has(PLAIN);
+    assertThat(plan(scene).steps()).isEmpty();
+    assertThat(CreatedSlots.seen(scene.view(), Set.of())).containsExactly("cdc");
+    scene.space = Optional.of(new WalSpace(1 << 20, 1 << 20));
+    assertThat(plan(scene).steps()).containsExactly(DROP);
+  }
+
+  @Test
+  void aFileCopyWithNothingToFollowIsAdvancedBeforeItExpires() {
+    var scene = standby(PLAIN).defines(true).has(SlotScene.expiring(PLAIN));
+    var inPlace = new Step.Advance("cdc", "shop", megabytes(9));
+    assertThat(plan(scene).steps()).containsExactly(inPlace);
+    scene.leader = Optional.empty();
+    assertThat(plan(scene).steps()).as("the original may be gone").isEmpty();
+    assertThat(plan(primary(SlotScene.expiring(PLAIN)).defines(true)).steps()).isEmpty();
+    assertThat(plan(standby(PLAIN).has(SlotScene.expiring(PLAIN))).steps())
+        .as("not the agent's copy")
+        .isEmpty();
+    assertThat(
+            plan(standby(with(PLAIN, false, true)).defines(true).has(SlotScene.expiring(PLAIN)))
+                .steps())
+        .containsExactly(DROP);
+  }
+
+  @Test
+  void anIgnoredSlotGivesWayOnlyToAFailoverSlotOfTheLeader() {
+    assertThat(plan(ignoringLogical(standby(SYNCED).has(FAILOVER))).steps()).containsExactly(DROP);
+    assertThat(plan(ignoringLogical(standby().has(FAILOVER))).steps()).isEmpty();
+    for (var worse : List.of(with(SYNCED, false, true), logical(8, 700, true, true))) {
+      assertThat(plan(ignoringLogical(standby(worse).has(FAILOVER))).steps()).isEmpty();
+    }
+    assertThat(plan(ignoringLogical(standby(PLAIN).has(FAILOVER))).steps()).isEmpty();
+    assertThat(plan(ignoringLogical(standby(FAILOVER).has(PLAIN))).steps()).isEmpty();
+  }
+
+  private static SlotScene ignoringLogical(SlotScene scene) {
+    var ignored =
+        new SlotSettings.Ignored(
+            Optional.empty(), Optional.of(false), Optional.empty(), Optional.empty());
+    scene.settings =
+        new SlotSettings(new TreeSet<>(), new TreeMap<>(), List.of(ignored), true, Copying.NONE);
+    return scene;
   }
 
   @Test

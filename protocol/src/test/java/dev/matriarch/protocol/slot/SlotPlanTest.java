@@ -19,6 +19,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.slot.SlotPlan.Step.Advance;
 import dev.matriarch.protocol.slot.SlotPlan.Step.Create;
@@ -221,6 +222,31 @@ class SlotPlanTest {
       }
     }
     assertThat(dropped).isPositive();
+  }
+
+  @Test
+  void aCopyThatACutReportDoesNotListIsKeptWhileTheDiskHasRoom() {
+    var scene = SlotScene.standbyOfCrowdedLeader().has(idle("archive", 1));
+    scene.settings =
+        new SlotSettings(
+            new TreeSet<>(Set.of("archive")),
+            new TreeMap<>(),
+            List.of(),
+            true,
+            SlotSettings.Copying.NONE);
+    assertThat(steps(scene)).doesNotContain(new Drop("archive"));
+    scene.space = Optional.of(new WalSpace(1 << 20, 1 << 20));
+    assertThat(steps(scene)).contains(new Drop("archive"));
+  }
+
+  @Test
+  void aCopyWithNothingToFollowIsAdvancedBeforeItExpires() {
+    var scene = standby(inUse("c", 9)).has(idle("b", 50), idle("c", 9));
+    assertThat(steps(scene)).isEmpty();
+    scene.has(
+        idle("b", 50), SlotScene.expiring(idle("c", 9)), SlotScene.expiring(idle("foreign", 9)));
+    assertThat(steps(scene)).containsExactly(new Advance("c", megabytes(9), true));
+    assertThat(steps(primary(idle("b", 9), SlotScene.expiring(idle("c", 9))))).isEmpty();
   }
 
   private static List<SlotPlan.Step> steps(SlotScene scene) {

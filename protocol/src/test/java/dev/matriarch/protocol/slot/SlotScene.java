@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /** Member a of the cluster a, b, c. It is the primary, or a standby of the leader b. */
 public final class SlotScene {
@@ -170,6 +171,29 @@ public final class SlotScene {
         slot.catalogXmin(),
         slot.awaited(),
         slot.decoding());
+  }
+
+  static ReplicationSlot expiring(ReplicationSlot slot) {
+    return new ReplicationSlot(
+        slot.name(),
+        false,
+        false,
+        slot.restartLsn(),
+        false,
+        Optional.empty(),
+        slot.holdsRows(),
+        slot.catalogXmin(),
+        false,
+        slot.decoding(),
+        true);
+  }
+
+  /** A standby whose leader has more slots than its report can list. */
+  static SlotScene standbyOfCrowdedLeader() {
+    return standby(
+        IntStream.range(0, SlotReport.SLOTS_MAX)
+            .mapToObj(it -> idle("other" + it, 1))
+            .toArray(ReplicationSlot[]::new));
   }
 
   static Optional<SlotReport> report(Set<String> ready, ReplicationSlot... slots) {

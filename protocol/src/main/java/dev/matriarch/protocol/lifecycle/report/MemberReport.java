@@ -184,7 +184,7 @@ public final class MemberReport {
             WriteRules.diskProblem(node).map(ConditionCode.DISK_FULL::of).stream(),
             DutyRules.problems(node),
             ForeignStandbyRules.conditions(node, now),
-            SlotRules.problem(node).map(ConditionCode.SLOT_RETAINS_WAL::of).stream())
+            SlotRules.conditions(node))
         .flatMap(it -> it)
         .map(it -> it.withText(DisplayText.shortened(it.text())))
         .toList();

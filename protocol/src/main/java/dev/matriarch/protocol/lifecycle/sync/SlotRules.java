@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle.sync;
 
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
@@ -24,9 +26,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What logical replication slots change about a node's settings and its status. */
 public final class SlotRules {
+  private static final long LEFT_BEHIND_BYTES = 1L << 30;
+
   private SlotRules() {}
 
   /** Before each decision. */
@@ -105,11 +110,76 @@ public final class SlotRules {
             new SlotReport(
                 limited(node, ArchiveRetention.otherSlots(it.slots())),
                 ready(node, node.slots().copies()),
-                Optional.of(node.slots().use().used())));
+                Optional.of(
+                    node.slots().use().used().stream()
+                        .limit(SlotReport.SLOTS_MAX)
+                        .collect(Collectors.toCollection(TreeSet::new)))));
+  }
+
+  public static Stream<Condition> conditions(NodeState node) {
+    return Stream.of(
+            problem(node).map(ConditionCode.SLOT_RETAINS_WAL::of),
+            leftBehind(node),
+            unreported(node))
+        .flatMap(Optional::stream);
+  }
+
+  /** Such as an ignored slot on a former primary, whose consumer has followed the leader. */
+  private static Optional<Condition> leftBehind(NodeState node) {
+    var replayed = node.postgres().standby().flatMap(InstanceStatus.Standby::replayed);
+    var originals = node.leaderStatus().flatMap(MemberStatus::slots);
+    if (replayed.isEmpty() || originals.isEmpty()) {
+      return Optional.empty();
+    }
+    return node.postgres().status().orElseThrow().slots().stream()
+        .filter(it -> !it.isPhysical() && !it.active())
+        .filter(own ->
+            originals
+                .get()
+                .find(own.name())
+                .map(it -> own.retainedBytes(replayed.get()) - it.retainedBytes(replayed.get()))
+                .filter(it -> it > LEFT_BEHIND_BYTES)
+                .isPresent())
+        .map(ReplicationSlot::name)
+        .findFirst()
+        .map(it ->
+            ConditionCode.SLOT_RETAINS_WAL
+                .of(
+                    "retains WAL for its replication slot %s, which is over 1 GB behind the leader's"
+                        .formatted(it))
+                .advise(
+                    "If nothing advances it, run on that standby: SELECT pg_drop_replication_slot('%s')"
+                        .formatted(it))
+                .withSubject(it));
+  }
+
+  /** The standbys can neither copy nor advance a slot that the primary's report lacks. */
+  private static Optional<Condition> unreported(NodeState node) {
+    var slots =
+        ArchiveRetention.otherSlots(
+            node.postgres().status().map(InstanceStatus::slots).orElse(List.of()));
+    if (slots.size() <= SlotReport.SLOTS_MAX || node.postgres().primary().isEmpty()) {
+      return Optional.empty();
+    }
+    var hidden = new TreeSet<>(keptLogical(node));
+    slots.stream()
+        .map(ReplicationSlot::name)
+        .filter(it -> node.dynamic().slots().physical().contains(it))
+        .forEach(hidden::add);
+    limited(node, slots).forEach(it -> hidden.remove(it.name()));
+    return hidden.stream()
+        .findFirst()
+        .map(first ->
+            ConditionCode.SLOT_FAILING
+                .of(
+                    "has more than %d replication slots to keep, so the standbys do not follow %d of them, such as %s"
+                        .formatted(SlotReport.SLOTS_MAX, hidden.size(), first))
+                .advise("Drop the slots that are not needed")
+                .withSubject("unreported slots"));
   }
 
   /** For operators: the slot, the agent's or a user's, whose WAL is filling the local disk. */
-  public static Optional<String> problem(NodeState node) {
+  static Optional<String> problem(NodeState node) {
     var end = StandbyProvisions.walEnd(node).orElse(Lsn.ZERO);
     var space = node.writes().disk().space();
     var slots = node.postgres().status().map(InstanceStatus::slots).orElse(List.of());

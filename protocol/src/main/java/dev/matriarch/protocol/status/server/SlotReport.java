@@ -36,6 +36,11 @@ public record SlotReport(
     return slots.size() < SLOTS_MAX;
   }
 
+  /** Whether the member may have this slot although it is not listed. */
+  public boolean mayHide(String name) {
+    return !isComplete() && find(name).isEmpty();
+  }
+
   public Optional<ReplicationSlot> find(String name) {
     return slots.stream().filter(it -> it.name().equals(name)).findFirst();
   }

@@ -57,7 +57,7 @@ final class FailoverKeyRequests {
             .leader()
             .or(() -> holder)
             .filter(_ -> request.kind() != SwitchoverRequest.Kind.FAILOVER);
-    var key = new FailoverKey(leader, request.candidate(), Optional.empty());
+    var key = new FailoverKey(leader, request.candidate(), Optional.empty(), request.site());
     var write = new EtcdWrite(List.of(), List.of(new EtcdChange.PutFailover(key)));
     BlockingWork.start(
         "store-order",

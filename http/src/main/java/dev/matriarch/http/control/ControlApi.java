@@ -354,7 +354,8 @@ public final class ControlApi {
       LOG.warn("the failover request names a leader, so it is performed as a switchover");
     }
     return ask(
-        new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean()), ControlApi::plain);
+        new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean(), Optional.empty()),
+        ControlApi::plain);
   }
 
   private Mode mode() {

@@ -73,7 +73,7 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
 
   /**
    * Chooses among the eligible members to which no other is preferred. The one with the most WAL is
-   * the best; ties go to the higher priority, then the leader's site, then the first name.
+   * the best; ties go to the leader's site, then the higher priority, then the first name.
    *
    * @param members may include the leader, which is never chosen
    * @param suits what the caller requires in addition
@@ -84,11 +84,6 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
       Collection<MemberStatus> members,
       Predicate<Candidate> suits,
       Comparator<MemberStatus> byWal) {
-    var site =
-        members.stream()
-            .filter(it -> it.node().equals(leader))
-            .findAny()
-            .flatMap(it -> it.tags().site());
     var candidates =
         members.stream()
             .filter(it -> !it.node().equals(leader) && admits(it))
@@ -100,8 +95,8 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
         .map(Candidate::status)
         .max(
             byWal
+                .thenComparing(onSiteOf(leader, members)::test)
                 .thenComparingInt(it -> it.tags().failoverPriority())
-                .thenComparing(it -> site.isPresent() && it.tags().site().equals(site))
                 .thenComparing(MemberStatus::node, Comparator.reverseOrder()))
         .map(MemberStatus::node);
   }
@@ -109,23 +104,32 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
   /**
    * The successor of a leader that shuts down. It sends all WAL to every standby first, so what
    * they last reported counts less than the operator's choice: the synchronous standbys, then the
-   * priority of those that still get that WAL.
+   * site and priority of those that still get that WAL.
    *
    * @param streamed who streamed when the stop began: standbys report its end at different times
    */
   public Optional<NodeId> atShutdown(
       NodeId leader, Collection<MemberStatus> members, Set<NodeId> streamed) {
+    Predicate<MemberStatus> getsWal =
+        it -> streamed.contains(it.node()) && !Access.fails(it, leader);
     return new Ranking(sync, true, needsMembership)
         .best(
             leader,
             members,
             it -> it.status().streams() || streamed.contains(it.node()),
             Comparator.comparing((MemberStatus it) -> sync.filter(it::isIn).isPresent())
-                .thenComparingInt(it ->
-                    streamed.contains(it.node()) && !Access.fails(it, leader)
-                        ? it.tags().failoverPriority()
-                        : 0)
+                .thenComparing(getsWal.and(onSiteOf(leader, members))::test)
+                .thenComparingInt(it -> getsWal.test(it) ? it.tags().failoverPriority() : 0)
                 .thenComparing(BY_REPORTED_POSITION));
+  }
+
+  private static Predicate<MemberStatus> onSiteOf(NodeId leader, Collection<MemberStatus> members) {
+    var site =
+        members.stream()
+            .filter(it -> it.node().equals(leader))
+            .findAny()
+            .flatMap(it -> it.tags().site());
+    return it -> site.isPresent() && it.tags().site().equals(site);
   }
 
   /**

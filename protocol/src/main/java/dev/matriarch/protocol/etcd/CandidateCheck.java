@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.etcd;
 
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.etcd.key.EtcdKeys;
@@ -16,6 +17,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.BootstrapData;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +27,8 @@ import java.util.Optional;
  *
  * <p>The rules are those of Patroni's leader race, so that both kinds of agent agree in a mixed
  * cluster. In addition, Matriarch waits until the last leader's lease has expired by the local
- * clock, because etcd can revoke a lease early.
+ * clock, because etcd can revoke a lease early. It defers to another standby only until a deadline,
+ * and then fetches the WAL that it lacks.
  *
  * <p>For example, in asynchronous mode with a {@code ttl} of 30 s, the key of the leader a vanishes
  * 10 s after b last saw it. Then b waits for another 20 s, because a may still count on its lease.
@@ -290,7 +293,7 @@ final class CandidateCheck {
       var ahead = ahead(theirs);
       // A requested candidate that is behind may lack acknowledged commits, so do not defer to it.
       var isBehind = acknowledged.isPresent() && ahead < 0;
-      if (canLead && isRequested(node) && !isBehind) {
+      if (canLead && isRequested(node) && !isBehind && awaits(node)) {
         return new RaceVerdict.Defer(node + " is the candidate that an operator requested");
       }
       if (isRequested(node) && theirs.tags().mayLead() && wasJustReleased()) {
@@ -299,26 +302,81 @@ final class CandidateCheck {
             node + " is the candidate that an operator requested, and is not ready yet");
       }
       if (canLead && ahead > 0) {
-        return new RaceVerdict.Defer(node + " has more WAL", endsLaterThan(theirs));
-      }
-      if (canLead && ahead == 0 && theirs.tags().failoverPriority() > view.local().priority()) {
-        return new RaceVerdict.Defer(node + " has a higher priority");
-      }
-      if (canLead
-          && ahead == 0
-          && theirs.tags().failoverPriority() == view.local().priority()
-          && breaksTies()) {
-        if (isNearerToLastLeader(node, view.self())) {
-          return new RaceVerdict.Defer(node + " is on the site of the last leader");
+        if (awaits(node) || !canFetch()) {
+          return new RaceVerdict.Defer(node + " has more WAL", endsLaterThan(theirs));
         }
-        if (precedesByName(node)) {
-          return new RaceVerdict.Wait(
-              view.now().plus(RECHECK_INTERVAL),
-              node + " is an equal candidate, and goes first by name");
+        var order = new ElectionOrders.Fetch(node, theirs.position().orElseThrow());
+        if (!FetchRules.has(view.local(), order)) {
+          return new RaceVerdict.Fetch(order);
+        }
+      }
+      if (canLead && ahead == 0 && awaits(node)) {
+        var lost = lostTie(node, theirs.tags().failoverPriority());
+        if (lost.isPresent()) {
+          return lost.get();
         }
       }
     }
     return new RaceVerdict.Campaign(reason());
+  }
+
+  /** Between members with the same WAL, the site decides, then the priority, then the name. */
+  private Optional<RaceVerdict> lostTie(NodeId other, int priority) {
+    var bySite = Integer.compare(siteRank(other), siteRank(view.self()));
+    if (bySite != 0) {
+      return Optional.<RaceVerdict>of(new RaceVerdict.Defer(other + " is on the preferred site"))
+          .filter(_ -> bySite > 0);
+    }
+    if (priority != view.local().priority()) {
+      return Optional.<RaceVerdict>of(new RaceVerdict.Defer(other + " has a higher priority"))
+          .filter(_ -> priority > view.local().priority());
+    }
+    return Optional.<RaceVerdict>of(
+            new RaceVerdict.Wait(
+                view.now().plus(RECHECK_INTERVAL),
+                other + " is an equal candidate, and goes first by name"))
+        .filter(_ -> breaksTies() && precedesByName(other));
+  }
+
+  /** Higher for the last leader's site. If a switchover names another, that one comes last. */
+  private int siteRank(NodeId member) {
+    var site = siteOf(member);
+    var current =
+        keys.status().value().flatMap(StatusKey::site).or(() -> lastLeader().flatMap(this::siteOf));
+    var wanted = request.flatMap(FailoverKey::site).or(() -> current);
+    if (site.isPresent() && site.equals(wanted)) {
+      return 1;
+    }
+    return site.isPresent() && site.equals(current) ? -1 : 0;
+  }
+
+  private Optional<NodeId> lastLeader() {
+    return view.memory().lastLeader().map(it -> new NodeId(it.name()));
+  }
+
+  /**
+   * Whether a member that goes first may still be about to take the key. A Patroni that has
+   * released it stays out of the race, or would take it, fail and release it again.
+   */
+  private boolean awaits(NodeId other) {
+    var memory = view.memory();
+    if (memory.released() && lastLeader().equals(Optional.of(other)) && !runsMatriarch(other)) {
+      return false;
+    }
+    var timing = view.timing();
+    var free = memory.released() ? memory.leaderSeenAt() : memory.leaseExpiry(timing.ttl());
+    var waited = view.now().minus(Collections.max(List.of(free, memory.raceBeganAt())));
+    var limit =
+        timing.raceBackoff().plus(timing.loopWait()).plus(ElectionTiming.ETCD_DEFERRAL_TIMEOUT);
+    return waited.compareTo(limit) < 0;
+  }
+
+  private boolean canFetch() {
+    return isBootstrapped()
+        && !keys.mode().isPaused()
+        && !runsAsPrimary()
+        && view.local().position().isPresent()
+        && !hasDiverged();
   }
 
   private boolean wasJustReleased() {
@@ -335,21 +393,17 @@ final class CandidateCheck {
         < 0;
   }
 
-  private boolean isNearerToLastLeader(NodeId one, NodeId other) {
-    var site =
-        view.memory().lastLeader().map(it -> it.name()).flatMap(it -> siteOf(new NodeId(it)));
-    return site.isPresent() && siteOf(one).equals(site) && !siteOf(other).equals(site);
-  }
-
   /** The last tie-break of the forecast. Patroni has none, and the lost leader gets none. */
   private boolean precedesByName(NodeId other) {
-    var member = keys.members().get(other);
     return other.compareTo(view.self()) < 0
-        && member != null
-        && member.runsMatriarch()
-        && view.memory().lastLeader().filter(it -> !it.name().equals(other.value())).isPresent()
-        && !runsAsPrimary()
-        && !isNearerToLastLeader(view.self(), other);
+        && runsMatriarch(other)
+        && lastLeader().filter(it -> !it.equals(other)).isPresent()
+        && !runsAsPrimary();
+  }
+
+  private boolean runsMatriarch(NodeId node) {
+    var member = keys.members().get(node);
+    return member != null && member.runsMatriarch();
   }
 
   private Optional<String> siteOf(NodeId member) {

@@ -131,7 +131,8 @@ record EtcdRecord(EtcdMachine machine, EtcdMemory memory) {
         Optional.of(remainingLease(turn)),
         Optional.of(tenure.timeline()),
         EtcdPauseRules.next(turn, tenure),
-        Optional.empty());
+        Optional.empty(),
+        turn.ownStatus.flatMap(it -> it.tags().site()));
   }
 
   /**
@@ -180,6 +181,7 @@ record EtcdRecord(EtcdMachine machine, EtcdMemory memory) {
         Optional.of(Duration.ZERO),
         before.timeline(),
         Optional.empty(),
-        reason);
+        reason,
+        before.site());
   }
 }

@@ -45,7 +45,9 @@ final class FetchRules {
   static RaceVerdict apply(EtcdTurn turn, RaceView view, RaceVerdict verdict) {
     if (verdict instanceof RaceVerdict.Fetch(var order)) {
       turn.fetch = new WalFetch.ForProof(order);
-    } else if (turn.fetch instanceof WalFetch.ForProof && !(verdict instanceof RaceVerdict.Ask)) {
+    } else if (turn.fetch instanceof WalFetch.ForProof
+        && !(verdict instanceof RaceVerdict.Ask)
+        && !isBeingFenced(view)) {
       turn.fetch = WalFetch.NONE;
     }
     if (!(verdict instanceof RaceVerdict.Campaign) || !mayLoseWal(view)) {
@@ -64,6 +66,13 @@ final class FetchRules {
               view.now().plus(RECHECK_INTERVAL), "another member's WAL position is not known yet");
       case WalFetch.None _, WalFetch.ForProof _, WalFetch.Finished _ -> verdict;
     };
+  }
+
+  /**
+   * In asynchronous mode only the fetch asks for a fence, which withholds the position at first.
+   */
+  private static boolean isBeingFenced(RaceView view) {
+    return Acknowledged.of(view).isEmpty() && view.local().position().isEmpty();
   }
 
   /** A standby leader gets what it lacks from the source. */
@@ -164,7 +173,7 @@ final class FetchRules {
     }
   }
 
-  private static boolean has(LocalPostgres local, ElectionOrders.Fetch order) {
+  static boolean has(LocalPostgres local, ElectionOrders.Fetch order) {
     return reached(local).filter(it -> it.compareTo(order.upTo()) >= 0).isPresent();
   }
 

@@ -17,7 +17,7 @@ import java.util.Optional;
  * What synchronous mode requires of the local PostgreSQL. While there is no leader, a standby is
  * fenced: it receives no WAL. Otherwise a primary that has lost its lease could acknowledge commits
  * beyond the positions that the standbys have reported to a candidate. Only a fenced standby can
- * fetch WAL, so the candidate of a forced failover is fenced in any mode.
+ * fetch WAL, so a candidate that fetches is fenced in any mode.
  */
 final class OrderRules {
   private OrderRules() {}
@@ -77,12 +77,15 @@ final class OrderRules {
                 .value()
                 .filter(it -> it.leader().isEmpty() && it.member().isPresent())
                 .isPresent();
+    var fetches =
+        state.fetch() instanceof WalFetch.Forced
+            || (state.fetch() instanceof WalFetch.ForProof && !keys.mode().isPaused());
     var mustFence =
         lease instanceof LeaseView.Vacant
             && keys.leader().isEmpty()
             && state.local().primaryOn().isEmpty()
             && !state.local().hasNoData()
-            && (mayConfirm || providesWal || state.fetch() instanceof WalFetch.Forced);
+            && (mayConfirm || providesWal || fetches);
     return mustFence
         ? Optional.of(
             EtcdRecord.ballot(

@@ -46,6 +46,18 @@ class RankingTest {
   }
 
   @Test
+  void theLeadersSiteGoesBeforeThePriority() {
+    var home = new Tags(Map.of(), Optional.of("dc1"));
+    var leader = member(A, 900, 1).tags(home);
+    var local = member(C, 900, 1).tags(home);
+
+    assertThat(best(leader, member(B, 900, 2), local)).contains(C);
+    assertThat(best(leader, member(B, 901, 1), local)).contains(B);
+    var members = List.of(leader.build(), member(B, 901, 2).build(), local.build());
+    assertThat(ASYNCHRONOUS.atShutdown(A, members, Set.of(B, C))).contains(C);
+  }
+
+  @Test
   void neitherTheLeaderNorABarredMemberIsChosen() {
     var obstacle = new Ability(Set.of(), Optional.empty(), true, Optional.of("no watchdog"));
     assertThat(best(member(A, 900, 1), member(B, 900, 0), new StatusBuilder(C))).isEmpty();

@@ -72,6 +72,14 @@ class CandidateRulesTest {
   }
 
   @Test
+  void theLeadersSiteGoesBeforeThePriority() {
+    var local = new Candidacy(C, true, Optional.of(true), false, at(3, 100), 1, true, true, false);
+    assertThat(local.outranks(able(B, 100, 9))).isTrue();
+    assertThat(local.outranks(receiving(able(B, 101, 9)))).isTrue();
+    assertThat(local.outranks(able(B, 101, 1))).isFalse();
+  }
+
+  @Test
   void positionsThatGrowAreNotCompared() {
     var step = ElectionTiming.FAST.rankStep();
     var ahead = receiving(able(C, 500, 1));

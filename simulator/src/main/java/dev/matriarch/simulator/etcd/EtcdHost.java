@@ -15,6 +15,9 @@ final class EtcdHost extends Host {
   /** It and the other members cannot reach each other. */
   boolean partitioned;
 
+  /** Its Patroni looks eligible, but by a rule of its own does not take the key. */
+  boolean abstains;
+
   private int endpoint;
 
   EtcdHost(EtcdWorld world, NodeId id, boolean patroni) {

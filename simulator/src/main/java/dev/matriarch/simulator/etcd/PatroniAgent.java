@@ -236,6 +236,7 @@ final class PatroniAgent extends EtcdMember {
   private void race(EtcdKeys keys) {
     var postgres = host.postgres;
     if (lease.isEmpty()
+        || host.abstains
         || !postgres.runs()
         || keys.mode().isPaused()
         || isOfAnotherCluster(keys)

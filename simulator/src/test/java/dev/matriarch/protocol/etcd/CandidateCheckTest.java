@@ -5,10 +5,15 @@ import static dev.matriarch.protocol.etcd.EtcdBench.TTL;
 import static dev.matriarch.protocol.etcd.EtcdBench.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdKey;
 import dev.matriarch.protocol.etcd.key.EtcdWrite;
+import dev.matriarch.protocol.etcd.key.FailoverKey;
 import dev.matriarch.protocol.etcd.key.HistoryRow;
+import dev.matriarch.protocol.etcd.key.MemberKey;
+import dev.matriarch.protocol.etcd.key.StatusKey;
 import dev.matriarch.protocol.etcd.state.Continuity;
 import dev.matriarch.protocol.etcd.state.EtcdMemory;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
@@ -17,18 +22,24 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.etcd.EtcdModel;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which other members a candidate defers to. */
 class CandidateCheckTest {
   private static final Duration NOW = Duration.ofHours(1);
+  private static final NodeId B = new NodeId("b");
 
   private static RaceVerdict judged(boolean running, String systemIdentifier) {
     return judged(standby(1, 100), new Position(1, new Lsn(200)), running, systemIdentifier);
@@ -149,5 +160,112 @@ class CandidateCheckTest {
   @Test
   void aCandidateDoesNotDeferToDataOfAnotherCluster() {
     assertThat(judged(true, "7000000000000000002")).isInstanceOf(RaceVerdict.Campaign.class);
+  }
+
+  /** Both have the same WAL, and the last leader was in dc1. */
+  @ParameterizedTest
+  @CsvSource({
+    "dc1, dc2, 2, , false",
+    "dc2, dc1, 1, , true",
+    "dc1, dc1, 2, , true",
+    "dc2, dc3, 2, , true",
+    "dc2, dc3, 1, , false",
+    "dc1, dc2, 1, dc2, true",
+    "dc2, dc1, 2, dc2, false",
+    "dc1, dc3, 1, dc2, true",
+    "dc3, dc1, 2, dc2, false",
+  })
+  void theSiteDecidesBeforeThePriority(
+      String own, String other, int itsPriority, @Nullable String requested, boolean defers) {
+    var request =
+        new FailoverKey(
+            Optional.of(new NodeId("z")),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.ofNullable(requested));
+    var memory = EtcdMemory.first(onSites(own, other, request).keys(), NOW.minus(TTL));
+
+    assertThat(judgedBeside(memory, itsPriority, NOW))
+        .isInstanceOf(defers ? RaceVerdict.Defer.class : RaceVerdict.Campaign.class);
+  }
+
+  @Test
+  void aPatroniThatHasReleasedTheKeyWinsNoTie() {
+    var store = onSites("dc2", "dc1", FailoverKey.NONE);
+    var lease = store.keys().members().values().iterator().next().lease();
+    var _ = store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.PutLeader("b", lease))));
+    var memory = EtcdMemory.first(store.keys(), NOW);
+    var _ = store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Delete(EtcdKey.LEADER))));
+    memory = memory.afterRead(store.keys(), NOW);
+
+    assertThat(judgedBeside(memory, 2, NOW)).isInstanceOf(RaceVerdict.Campaign.class);
+  }
+
+  /** An idle Patroni leader writes nothing, so it was last seen long before its key expires. */
+  @ParameterizedTest
+  @CsvSource({"dc1, 1, false", "dc2, 2, false", "dc2, 1, true"})
+  void aDeferralLastsFromTheLossOfTheKeyUntilItsDeadline(
+      String site, int priority, boolean isRequested) {
+    var request =
+        new FailoverKey(
+            Optional.empty(), Optional.of(B).filter(_ -> isRequested), Optional.empty());
+    var store = onSites("dc2", site, request);
+    var _ = store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.PutLeader("z", 0))));
+    var memory = EtcdMemory.first(store.keys(), Duration.ZERO);
+    var _ = store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Delete(EtcdKey.LEADER))));
+    memory = memory.afterRead(store.keys(), NOW).afterRead(store.keys(), NOW.plusSeconds(10));
+
+    assertThat(judgedBeside(memory, priority, NOW.plusSeconds(10)))
+        .isInstanceOf(RaceVerdict.Defer.class);
+    assertThat(judgedBeside(memory, priority, NOW.plusSeconds(11)))
+        .isInstanceOf(RaceVerdict.Campaign.class);
+  }
+
+  @Test
+  void afterTheDeadlineMissingWalIsFetchedAndNeverGivenUp() {
+    var late = NOW.plusSeconds(11);
+    var more = new Position(1, new Lsn(120));
+    var newer = new Position(2, new Lsn(200));
+
+    assertThat(judged(standby(1, 100), more, true, CLUSTER, Duration.ZERO, late))
+        .isEqualTo(new RaceVerdict.Fetch(new ElectionOrders.Fetch(B, more)));
+    assertThat(judged(standby(1, 300), newer, true, CLUSTER, Duration.ZERO, late))
+        .as("with diverged WAL")
+        .isEqualTo(new RaceVerdict.Defer("b has more WAL", true));
+  }
+
+  private static EtcdModel onSites(String own, String other, FailoverKey request) {
+    var store = new EtcdModel();
+    var lease = store.grant(TTL, NOW).id();
+    var changes = new ArrayList<EtcdChange>();
+    changes.add(new EtcdChange.Initialize(CLUSTER));
+    changes.add(new EtcdChange.PutStatus(StatusKey.NOTHING.withSite(Optional.of("dc1"))));
+    changes.add(new EtcdChange.PutFailover(request));
+    Map.of(new NodeId("a"), own, B, other)
+        .forEach((node, site) -> {
+          var status = StatusBuilder.standby(node, 100).tags(new Tags(Map.of(), Optional.of(site)));
+          var _ = store.announce(new MemberKey(status.build(), !node.equals(B), lease));
+        });
+    var _ = store.write(new EtcdWrite(List.of(), changes));
+    return store;
+  }
+
+  /** The verdict of a, with priority 1, beside the Patroni b with the same WAL. */
+  private static RaceVerdict judgedBeside(EtcdMemory memory, int itsPriority, Duration now) {
+    var local = standby(1, 100);
+    var tags = new Tags(Map.of("failover_priority", itsPriority));
+    var answer =
+        new PeerAnswer(
+            false, true, local.position(), tags, false, Optional.of(CLUSTER), Continuity.UNKNOWN);
+    var timing = new EtcdTiming(TTL, Duration.ofSeconds(1), 0.01, SyncMode.OFF);
+    return CandidateCheck.judge(
+        new RaceView(
+            new NodeId("a"),
+            memory,
+            local,
+            Continuity.UNKNOWN,
+            timing,
+            now,
+            Optional.of(Map.of(B, answer))));
   }
 }

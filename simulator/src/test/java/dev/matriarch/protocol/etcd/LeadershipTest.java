@@ -20,8 +20,10 @@ import dev.matriarch.protocol.etcd.state.EtcdEffect;
 import dev.matriarch.protocol.etcd.state.EtcdInput;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -555,5 +557,18 @@ class LeadershipTest {
   private void operatorWants(FailoverKey wish) {
     var _ = bench.store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.PutFailover(wish))));
     bench.passes(Duration.ofMillis(100));
+  }
+
+  @Test
+  void theStatusKeyNamesTheSiteOfTheLastLeader() {
+    var a = bench.starts("a", standby(1, 100));
+    var tags = new Tags(Map.of(), Optional.of("dc1"));
+    a.takes(new EtcdInput.Announce(bench.now, StatusBuilder.standby(a.id, 100).tags(tags).build()));
+    bench.untilLeads(a);
+
+    a.takes(new EtcdInput.GiveUp(bench.now, Optional.empty(), Optional.empty(), Optional.empty()));
+
+    assertThat(bench.store.keys().leader()).isEmpty();
+    assertThat(bench.store.keys().status().value().orElseThrow().site()).contains("dc1");
   }
 }

@@ -110,7 +110,8 @@ public final class KeyReader {
             new FailoverKey(
                 LenientJson.name(it.path("leader")),
                 LenientJson.name(it.path("member")),
-                LenientJson.text(it.path("scheduled_at"))));
+                LenientJson.text(it.path("scheduled_at")),
+                LenientJson.text(it.path("site"))));
   }
 
   private static SyncKey sync(JsonNode fields) {
@@ -172,7 +173,8 @@ public final class KeyReader {
                 .map(it -> Duration.ofSeconds(it.asLong())), // zero: released
             positive(written.path("matriarch").path("timeline")),
             LenientJson.name(written.path("matriarch").path("unbound")),
-            LenientJson.text(written.path("matriarch").path("reason"))));
+            LenientJson.text(written.path("matriarch").path("reason")),
+            LenientJson.text(written.path("current_site"))));
   }
 
   private static Optional<Integer> positive(JsonNode number) {

@@ -74,6 +74,7 @@ public final class KeyWriter {
       var retained = fields.putArray("retain_slots");
       status.retained().forEach(retained::add);
     }
+    status.site().ifPresent(it -> fields.put("current_site", it));
     return LenientJson.write(fields);
   }
 
@@ -106,6 +107,7 @@ public final class KeyWriter {
     var fields = LenientJson.JSON.createObjectNode();
     order.leader().ifPresent(it -> fields.put("leader", it.value()));
     order.member().ifPresent(it -> fields.put("member", it.value()));
+    order.site().ifPresent(it -> fields.put("site", it));
     order.scheduledAt().ifPresent(it -> fields.put("scheduled_at", it));
     return LenientJson.write(fields);
   }

@@ -258,7 +258,9 @@ class KeyFormsTest {
             Optional.of(Duration.ZERO),
             Optional.of(2),
             Optional.empty(),
-            Optional.of("the agent is stopping"));
+            Optional.of("the agent is stopping"),
+            Optional.of("dc1"));
+    assertThat(text(new EtcdChange.PutStatus(status))).endsWith(",\"current_site\":\"dc1\"}");
     assertThat(readBack(new EtcdChange.PutStatus(status)).status().value()).contains(status);
   }
 

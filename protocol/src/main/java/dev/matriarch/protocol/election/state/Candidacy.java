@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param position the end of its WAL; empty if unknown or without data
  * @param priority its {@code failover_priority}; the higher one wins among equal positions
  * @param receives whether it is still receiving WAL, so that the position is only a sample
- * @param onLeadersSite breaks ties in priority, so that the primary stays on its site
+ * @param onLeadersSite goes before the priority, so that the primary stays on its site
  * @param knowsCluster whether it knows that the cluster has been bootstrapped
  */
 public record Candidacy(
@@ -31,18 +31,18 @@ public record Candidacy(
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean knowsCluster) {
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
-  /** Orders by most WAL, then a running primary, priority, site and name. */
+  /** Orders by most WAL, then a running primary, site, priority and name. */
   private static final Comparator<Candidacy> BEST_FIRST =
       Comparator.comparing((Candidacy it) -> it.position().orElse(NOTHING))
           .thenComparing(Candidacy::primary)
-          .thenComparingInt(Candidacy::priority)
           .thenComparing(Candidacy::onLeadersSite)
+          .thenComparingInt(Candidacy::priority)
           .reversed()
           .thenComparing(Candidacy::node);
 
   private static final Comparator<Candidacy> PREFERRED_FIRST =
-      Comparator.comparingInt(Candidacy::priority)
-          .thenComparing(Candidacy::onLeadersSite)
+      Comparator.comparing(Candidacy::onLeadersSite)
+          .thenComparingInt(Candidacy::priority)
           .reversed()
           .thenComparing(Candidacy::node);
 

@@ -154,10 +154,16 @@ public record ElectionTiming(
   public static final Duration ETCD_HEAD_START = Duration.ofSeconds(5);
 
   /**
-   * How long the site and the name break a tie: members with different views would wait for each
-   * other. It covers several queries, each of which waits for the dead leader.
+   * How long the name breaks a tie: members with different views would wait for each other. It
+   * covers several queries, each of which waits for the dead leader.
    */
   public static final Duration ETCD_TIE_TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * How long a member that goes first has to take the key, after its next loop. It may follow other
+   * rules and wait for this one, or be cut off from etcd.
+   */
+  public static final Duration ETCD_DEFERRAL_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * How long the others wait for a named successor, which has no position while it is being fenced.

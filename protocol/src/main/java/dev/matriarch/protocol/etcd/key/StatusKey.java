@@ -22,6 +22,7 @@ import java.util.stream.Collectors;
  *     started just before a crash; absent if Patroni wrote the key
  * @param unbound the member whose primary may be running without a lease because of a pause
  * @param reason why the leader stepped down, for its successor's history entry
+ * @param site the leader's, which candidates prefer
  */
 @RecordBuilder
 public record StatusKey(
@@ -31,7 +32,8 @@ public record StatusKey(
     Optional<Duration> lease,
     Optional<Integer> timeline,
     Optional<NodeId> unbound,
-    Optional<String> reason)
+    Optional<String> reason,
+    Optional<String> site)
     implements StatusKeyBuilder.With {
   /** The status before any leader has written one. */
   public static final StatusKey NOTHING =
@@ -54,7 +56,15 @@ public record StatusKey(
       Set<String> retained,
       Optional<Duration> lease,
       Optional<Integer> timeline) {
-    this(end, slots, retained, lease, timeline, Optional.empty(), Optional.empty());
+    this(
+        end,
+        slots,
+        retained,
+        lease,
+        timeline,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
   }
 
   /** The status as Patroni writes it. */

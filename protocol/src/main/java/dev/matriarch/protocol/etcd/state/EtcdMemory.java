@@ -18,6 +18,8 @@ import java.util.Optional;
  *
  * @param readAt when the keys arrived
  * @param leaderSeenAt when a leader was last seen active, or else the time of the first read
+ * @param raceBeganAt the first read without a leader key, or a later one that changed the request
+ *     in the failover key
  * @param released whether the last leader stopped PostgreSQL and released its key
  * @param lastLeader the last leader key that was seen
  * @param timeline the highest timeline that any member was on or was elected for
@@ -33,6 +35,7 @@ public record EtcdMemory(
     EtcdKeys keys,
     Duration readAt,
     Duration leaderSeenAt,
+    Duration raceBeganAt,
     boolean released,
     Optional<LeaderKey> lastLeader,
     int timeline,
@@ -52,6 +55,7 @@ public record EtcdMemory(
   public static EtcdMemory first(EtcdKeys keys, Duration now) {
     return new EtcdMemory(
         keys,
+        now,
         now,
         now,
         isReleasedByMatriarch(keys, Optional.empty()),
@@ -78,10 +82,12 @@ public record EtcdMemory(
       known.keySet().removeIf(it -> !continues || !it.value().equals(leader.name()));
     }
     known.putAll(statuses(newer));
+    var isSameRace = keys.leader().isEmpty() && newer.failover().equals(keys.failover());
     return new EtcdMemory(
         newer,
         now,
         leaderSeen ? now : leaderSeenAt,
+        isSameRace ? raceBeganAt : now,
         isReleasedByMatriarch(newer, lastLeader) || isReleasedByPatroni(newer, leaderSeen),
         newer.leader().or(() -> lastLeader),
         Math.max(timeline, timeline(newer)),

@@ -11,7 +11,7 @@ public sealed interface WalFetch {
 
   record None() implements WalFetch {}
 
-  /** Without this WAL, the member cannot prove that it has every acknowledged commit. */
+  /** Without this WAL, the member could lack an acknowledged commit. */
   record ForProof(ElectionOrders.Fetch order) implements WalFetch {}
 
   /** A forced failover waits for members that have answered without a WAL position. */

@@ -10,15 +10,17 @@ import java.util.Optional;
  * @param leader the expected current leader; empty to accept any leader, or none
  * @param candidate the successor; empty to choose the best candidate
  * @param skipsFetch whether a {@link #forced} member is promoted without the WAL of other members
+ * @param site where the best candidate is chosen; empty for any, and ignored with a candidate
  */
 public record SwitchoverRequest(
     Kind kind,
     Optional<NodeId> leader,
     Optional<NodeId> candidate,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean skipsFetch)
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean skipsFetch,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> site)
     implements OperatorRequest {
   public SwitchoverRequest(Kind kind, Optional<NodeId> leader, Optional<NodeId> candidate) {
-    this(kind, leader, candidate, false);
+    this(kind, leader, candidate, false, Optional.empty());
   }
 
   /** The member that a manual failover makes the leader if the cluster has none. */

@@ -228,20 +228,7 @@ public record Mutant(Optional<EtcdRule> off) {
 
   /** Pretends that a leader was last seen long ago. */
   private static EtcdMachineState withLeaderSeenLongAgo(EtcdMachineState state) {
-    var memory =
-        state
-            .memory()
-            .map(it ->
-                new EtcdMemory(
-                    it.keys(),
-                    it.readAt(),
-                    LONG_AGO,
-                    it.released(),
-                    it.lastLeader(),
-                    it.timeline(),
-                    it.knownMembers(),
-                    it.failoverTimings(),
-                    it.full()));
+    var memory = state.memory().map(it -> it.withLeaderSeenAt(LONG_AGO));
     var due = new HashMap<>(state.due());
     due.remove(EtcdCall.LEAD);
     return with(state, memory, state.role(), due, state.fetch());
@@ -337,6 +324,7 @@ public record Mutant(Optional<EtcdRule> off) {
             lease,
             timeline,
             is(EtcdRule.TOLD_UNBOUND) ? Optional.empty() : status.unbound(),
-            status.reason()));
+            status.reason(),
+            status.site()));
   }
 }

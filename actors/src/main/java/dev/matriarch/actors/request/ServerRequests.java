@@ -51,12 +51,11 @@ public record ServerRequests(
       NodeView view,
       Supplier<NodeView> latest,
       ActorRef<OperatorAnswer> replyTo) {
-    var obstacle =
-        RestartPolicy.obstacle(request.conditions(), view.self(), view.self().serverVersion());
+    var obstacle = obstacle(request, view);
     if (obstacle.isPresent()) {
       replyTo.tell(obstacle.get());
     } else if (lastStandby(view).isEmpty()) {
-      restartIfItStarts(request, view, replyTo);
+      restartIfItStarts(request, latest, replyTo);
     } else {
       Precheck.begin(
           "standby-check",
@@ -64,8 +63,12 @@ public record ServerRequests(
           refusal ->
               refusal.ifPresentOrElse(
                   it -> replyTo.tell(failed(it)),
-                  () -> restartIfItStarts(request, latest.get(), replyTo)));
+                  () -> restartIfItStarts(request, latest, replyTo)));
     }
+  }
+
+  private static Optional<OperatorAnswer> obstacle(RestartRequest request, NodeView view) {
+    return RestartPolicy.obstacle(request.conditions(), view.self(), view.holdsLease());
   }
 
   private static Optional<String> awaitOtherStandby(Supplier<NodeView> latest) {
@@ -81,8 +84,15 @@ public record ServerRequests(
   }
 
   private void restartIfItStarts(
-      RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
-    Runnable begin = () -> beginRestart.accept(request.timeout().orElse(RESTART_TIMEOUT), replyTo);
+      RestartRequest request, Supplier<NodeView> latest, ActorRef<OperatorAnswer> replyTo) {
+    var view = latest.get();
+    // The member may have been elected during the checks.
+    Runnable begin =
+        () ->
+            obstacle(request, latest.get())
+                .ifPresentOrElse(
+                    replyTo::tell,
+                    () -> beginRestart.accept(request.timeout().orElse(RESTART_TIMEOUT), replyTo));
     if (host.isEmpty() || view.self().state() != PgState.RUNNING) {
       begin.run();
       return;

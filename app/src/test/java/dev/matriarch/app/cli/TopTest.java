@@ -18,7 +18,7 @@ class TopTest {
       """
       event: cluster
       data: {"wellbeing": {"headline": "All is well"}, "seen_by": "db1", "lease": {"holder": "db1"}, \
-      "cluster": {"scope": "main", "members": [{"name": "db1"}, {"name": "db2"}]}}
+      "cluster": {"scope": "main", "members": [{"name": "db1"}, {"name": "db2", "api_url": "http://AGENT/patroni"}]}}
 
       """;
 
@@ -30,7 +30,9 @@ class TopTest {
     assertThat(invoked.out()).isEmpty();
   }
 
-  /** The keys select the second member, request a switchover, confirm it, and quit. */
+  /**
+   * The keys select the second member, request a switchover and a restart, confirm each, and quit.
+   */
   @Test
   void anOrderIsConfirmedAndTheTerminalIsLeftAsItWas(@TempDir Path folder) throws Exception {
     try (var agent =
@@ -38,7 +40,8 @@ class TopTest {
             Map.of(
                 "/events", PICTURE,
                 "/cluster", "{\"members\": [], \"scope\": \"main\"}",
-                "POST /switchover", "200 Successfully switched over"))) {
+                "POST /switchover", "200 Successfully switched over",
+                "POST /restart", "503 the member has a different role"))) {
       var screen = folder.resolve("screen");
       var shell =
           "stty -g; '%s/bin/java' -cp '%s' dev.matriarch.app.Matriarch top --url %s; stty -g"
@@ -62,6 +65,12 @@ class TopTest {
         keys.write('y');
         keys.flush();
         await(screen, "done: Successfully switched over");
+        keys.write('r');
+        keys.flush();
+        await(screen, "Restart PostgreSQL on db2?");
+        keys.write('y');
+        keys.flush();
+        await(screen, "rejected: the member has a different role");
         keys.write('q');
         keys.flush();
         assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
@@ -70,7 +79,9 @@ class TopTest {
         process.destroyForcibly();
       }
       assertThat(agent.posted())
-          .singleElement()
+          .hasSize(2)
+          .endsWith("/restart {\"role\":\"replica\"}")
+          .first()
           .asString()
           .startsWith("/switchover ")
           .contains("\"candidate\":\"db2\"", "\"leader\":\"db1\"");

@@ -13,20 +13,26 @@ public final class RestartPolicy {
 
   private RestartPolicy() {}
 
-  /** Why the restart is refused, or empty if it is allowed. */
+  /**
+   * Why the restart is refused, or empty if it is allowed. The leader is no replica, even before
+   * its promotion or while its PostgreSQL is down.
+   */
   public static Optional<OperatorAnswer> obstacle(
-      Conditions wanted, MemberStatus member, Optional<Integer> version) {
+      Conditions wanted, MemberStatus member, boolean leads) {
     if (member.postgres().isEmpty()) {
       return refused("this member is a witness without PostgreSQL");
     }
     if (member.state() == PgState.STARTING) {
       return refused("PostgreSQL is starting");
     }
-    if (wanted.role().filter(it -> it != roleOf(member)).isPresent()) {
+    if (wanted
+        .role()
+        .filter(it -> it != roleOf(member) || (leads && it == Role.REPLICA))
+        .isPresent()) {
       return notMet("the member has a different role");
     }
     if (wanted.olderThan().isPresent()
-        && version.filter(it -> it < wanted.olderThan().get()).isEmpty()) {
+        && member.serverVersion().filter(it -> it < wanted.olderThan().get()).isEmpty()) {
       return notMet("the PostgreSQL version is not older");
     }
     return wanted.pending() && !member.pendingRestart()

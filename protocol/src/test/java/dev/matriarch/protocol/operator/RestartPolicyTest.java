@@ -8,6 +8,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.RestartRequest.Conditions;
 import dev.matriarch.protocol.operator.request.RestartRequest.Role;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.StatusBuilder;
 import java.util.Optional;
@@ -15,7 +16,6 @@ import org.junit.jupiter.api.Test;
 
 class RestartPolicyTest {
   private static final Conditions NONE = new Conditions(Optional.empty(), Optional.empty(), false);
-  private static final Optional<Integer> VERSION = Optional.of(170_002);
   private static final MemberStatus REPLICA = member("a", true);
   private static final MemberStatus LEADER = member("b", true);
 
@@ -23,26 +23,36 @@ class RestartPolicyTest {
     return StatusBuilder.standby(new NodeId(name), 1)
         .streaming()
         .postgres(Optional.of(new Endpoint("10.0.0.1", 5432)).filter(_ -> postgres))
-        .build();
+        .build()
+        .withServerVersion(Optional.of(170_002));
   }
 
   @Test
   void eachConditionThatIsThereHasToHold() {
-    assertThat(obstacle(NONE, REPLICA, VERSION)).isEmpty();
+    assertThat(obstacle(NONE, REPLICA, false)).isEmpty();
     var replica = new Conditions(Optional.of(Role.REPLICA), Optional.empty(), false);
     var primary = new Conditions(Optional.of(Role.PRIMARY), Optional.empty(), false);
-    assertThat(obstacle(replica, REPLICA, VERSION)).isEmpty();
-    assertThat(obstacle(primary, REPLICA, VERSION)).isPresent();
-    assertThat(obstacle(olderThan(170_003), REPLICA, VERSION)).isEmpty();
-    assertThat(obstacle(olderThan(170_002), REPLICA, VERSION)).isPresent();
-    assertThat(obstacle(olderThan(170_003), REPLICA, Optional.empty())).isPresent();
+    assertThat(obstacle(replica, REPLICA, false)).isEmpty();
+    assertThat(obstacle(primary, REPLICA, false)).isPresent();
+    assertThat(obstacle(olderThan(170_003), REPLICA, false)).isEmpty();
+    assertThat(obstacle(olderThan(170_002), REPLICA, false)).isPresent();
+    assertThat(obstacle(olderThan(170_003), REPLICA.withServerVersion(Optional.empty()), false))
+        .isPresent();
     var pending = new Conditions(Optional.empty(), Optional.empty(), true);
-    assertThat(obstacle(pending, REPLICA, VERSION)).isPresent();
+    assertThat(obstacle(pending, REPLICA, false)).isPresent();
+  }
+
+  @Test
+  void theLeaderIsNoReplicaBeforeItsPromotionOrAfterACrash() {
+    var replica = new Conditions(Optional.of(Role.REPLICA), Optional.empty(), false);
+    assertThat(obstacle(replica, REPLICA, true)).isPresent();
+    assertThat(obstacle(replica, REPLICA.withRole(PgRole.DEMOTED), true)).isPresent();
+    assertThat(obstacle(NONE, REPLICA.withRole(PgRole.DEMOTED), true)).isEmpty();
   }
 
   @Test
   void theRefusalsThatCommandsHandleHaveCodes() {
-    assertThat(obstacle(olderThan(170_002), REPLICA, VERSION).flatMap(OperatorAnswer::code))
+    assertThat(obstacle(olderThan(170_002), REPLICA, false).flatMap(OperatorAnswer::code))
         .contains("conditions_not_met");
     assertThat(
             obstacleToRebuild(REPLICA, Optional.of(LEADER), true, false)
@@ -57,7 +67,7 @@ class RestartPolicyTest {
   @Test
   void aWitnessHasNothingToRestartOrToCopy() {
     var witness = member("c", false);
-    assertThat(obstacle(NONE, witness, Optional.empty())).isPresent();
+    assertThat(obstacle(NONE, witness, false)).isPresent();
     assertThat(obstacleToRebuild(witness, Optional.of(LEADER), false, true)).isPresent();
   }
 

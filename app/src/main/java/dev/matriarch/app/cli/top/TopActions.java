@@ -70,12 +70,13 @@ final class TopActions {
               Optional.of(
                   new Order(
                       "Restart PostgreSQL on %s?".formatted(member),
-                      () -> toMember(picture, member, "/restart")));
+                      () ->
+                          toMember(picture, member, "/restart", unlessPromoted(picture, member))));
           case 'c' ->
               Optional.of(
                   new Order(
                       "Reinitialize %s from the leader?".formatted(member),
-                      () -> toMember(picture, member, "/reinitialize")));
+                      () -> toMember(picture, member, "/reinitialize", Map.of())));
           case 'p' -> Optional.of(pause(picture));
           default -> Optional.empty();
         };
@@ -109,10 +110,17 @@ final class TopActions {
                     Map.of("leader", leader, "candidate", member))));
   }
 
-  private Reply toMember(JsonNode picture, String member, String path) {
+  /** A standby may become the leader while the question is shown. */
+  private static Map<String, String> unlessPromoted(JsonNode picture, String member) {
+    return picture.at("/lease/holder").asText().equals(member)
+        ? Map.of()
+        : Map.of("role", "replica");
+  }
+
+  private Reply toMember(JsonNode picture, String member, String path, Map<String, String> body) {
     for (var it : Overview.membersIn(picture)) {
       if (it.name().equals(member) && it.apiUrl().isPresent()) {
-        return agents.post(Connection.address(it.apiUrl().get()), path, Map.of(), TIMEOUT);
+        return agents.post(Connection.address(it.apiUrl().get()), path, body, TIMEOUT);
       }
     }
     throw new CliFailure("the REST API address of %s is unknown".formatted(member));

@@ -3,10 +3,12 @@ package dev.matriarch.protocol.explain;
 import dev.matriarch.protocol.condition.Condition;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.PinnedData;
+import dev.matriarch.protocol.postgres.LimitParameters;
 import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.response.ValueChange;
 import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -16,6 +18,7 @@ import dev.matriarch.protocol.status.server.Rebuilding;
 import dev.matriarch.protocol.status.server.SlotReport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -268,11 +271,27 @@ final class MemberConditions {
       add(
           ConditionCode.RESTART_PENDING
               .of("has a pending restart" + parameters())
-              .advise("Run: matriarch restart " + restartArguments()));
+              .advise(leaderFirst().orElse("") + "Run: matriarch restart " + restartArguments()));
     }
     if (status.scheduledRestart().isPresent()) {
       add(ConditionCode.RESTART_SCHEDULED.of("has a scheduled restart"));
     }
+  }
+
+  /** A standby's restart does not lower a limit that the primary still has. */
+  private Optional<String> leaderFirst() {
+    return cluster
+        .leader()
+        .filter(it -> !it.equals(status.node()))
+        .flatMap(cluster::status)
+        .filter(ExplanationFacts::isPrimary)
+        .filter(leader ->
+            ValueChange.pendingOn(leader).entrySet().stream()
+                .anyMatch(
+                    it -> LimitParameters.contains(it.getKey()) && it.getValue().isDecrease()))
+        .map(it ->
+            "A lower limit applies only after the leader %s has been restarted. "
+                .formatted(it.node()));
   }
 
   /** A rolling restart needs streaming standbys, which an adopted server may not have before. */

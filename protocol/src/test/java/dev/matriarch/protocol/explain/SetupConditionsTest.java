@@ -11,6 +11,7 @@ import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.status.ClusterVersion;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.MemberStatusBuilder;
@@ -58,6 +59,27 @@ class SetupConditionsTest {
     assertThat(conditions(members))
         .flatMap(it -> it.advice().stream().toList())
         .contains("Run: matriarch restart --rolling --pending");
+  }
+
+  @Test
+  void aLoweredLimitWaitsForTheLeadersRestart() {
+    assertThat(adviceForStandby("50"))
+        .isEqualTo(
+            "A lower limit applies only after the leader a has been restarted. Run: matriarch"
+                + " restart --rolling --pending");
+    assertThat(adviceForStandby("200")).isEqualTo("Run: matriarch restart --rolling --pending");
+  }
+
+  private static String adviceForStandby(String maxConnections) {
+    var members = Members.healthy();
+    var change = List.of(new PendingParameter("max_connections", "100", maxConnections));
+    members.heard.replaceAll(
+        (_, it) -> it.withPendingRestart(true).withPendingParameters(Optional.of(change)));
+    return conditions(members).stream()
+        .filter(it -> it.has(ConditionCode.RESTART_PENDING) && it.member().equals(Optional.of(B)))
+        .findFirst()
+        .flatMap(Condition::advice)
+        .orElseThrow();
   }
 
   @Test

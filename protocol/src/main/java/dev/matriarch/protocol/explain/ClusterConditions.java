@@ -166,10 +166,10 @@ public final class ClusterConditions {
   }
 
   private void member(NodeId node) {
-    cluster
-        .status(node)
-        .ifPresentOrElse(
-            it -> found.addAll(MemberConditions.of(cluster, it)), () -> unreachable(node));
+    cluster.status(node).ifPresent(it -> found.addAll(MemberConditions.of(cluster, it)));
+    if (cluster.currentStatus(node).isEmpty()) {
+      unreachable(node);
+    }
   }
 
   private void unreachable(NodeId node) {

@@ -53,6 +53,14 @@ record ExplanationFacts(
     return view.statusIfReachable(node);
   }
 
+  /**
+   * Empty also for a leader whose status is overdue. The others follow a frozen leader for as long
+   * as its host accepts connections, so its last status does not prove that it is healthy.
+   */
+  Optional<MemberStatus> currentStatus(NodeId node) {
+    return status(node).filter(_ -> !view.unreachable().containsKey(node));
+  }
+
   /** What a member reports about itself. */
   Stream<Condition> conditions(NodeId node) {
     return status(node).flatMap(MemberStatus::conditions).stream().flatMap(List::stream);

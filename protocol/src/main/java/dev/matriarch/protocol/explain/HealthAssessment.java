@@ -7,6 +7,7 @@ import dev.matriarch.protocol.explain.Explanation.Limits;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -50,33 +51,47 @@ public record HealthAssessment(
                 concerns.stream().map(Condition::severity),
                 members.values().stream().flatMap(it -> it.weight().stream()))
             .max(Comparator.naturalOrder());
-    return new HealthAssessment(
-        severity, headline(severity.orElse(Severity.NOTE), view, concerns), concerns, members);
+    var headline = headline(severity.orElse(Severity.NOTE), cluster, concerns, members.values());
+    return new HealthAssessment(severity, headline, concerns, members);
   }
 
-  private static String headline(Severity severity, NodeView view, List<Condition> concerns) {
+  private static String headline(
+      Severity severity,
+      ExplanationFacts cluster,
+      List<Condition> concerns,
+      Collection<MemberHealth> members) {
     if (concerns.stream().anyMatch(it -> it.has(ConditionCode.CLUSTER_STOPPED))) {
       return "Stopped";
     }
     return switch (severity) {
       case NOTE -> "Healthy";
-      case WARNING -> "Degraded: " + degradation(view, concerns);
+      case WARNING ->
+          degradation(cluster, concerns, members)
+              .map((cluster.view().pause() ? "Paused and degraded: " : "Degraded: ")::concat)
+              .orElse("Paused");
       case ALARM -> "Writes are failing";
     };
   }
 
-  /** The texts of other warnings are too long for a headline. */
-  private static String degradation(NodeView view, List<Condition> concerns) {
+  /** Empty if a pause is the only warning. The texts of warnings are too long for a headline. */
+  private static Optional<String> degradation(
+      ExplanationFacts cluster, List<Condition> concerns, Collection<MemberHealth> members) {
     var unreachable =
-        view.allMembers().stream().filter(it -> view.statusIfReachable(it).isEmpty()).toList();
-    var warnings = concerns.stream().filter(it -> it.severity() == Severity.WARNING).count();
+        cluster.view().allMembers().stream()
+            .filter(it -> cluster.currentStatus(it).isEmpty())
+            .toList();
+    var warnings =
+        concerns.stream()
+            .filter(it -> it.severity() == Severity.WARNING && !it.has(ConditionCode.PAUSED))
+            .count();
     return switch (unreachable.size()) {
       case 0 ->
           warnings == 0
-              ? "a member is not healthy"
-              : warnings == 1 ? "1 warning" : warnings + " warnings";
-      case 1 -> unreachable.getFirst() + " is unreachable";
-      default -> unreachable.size() + " members are unreachable";
+              ? Optional.of("a member is not healthy")
+                  .filter(_ -> members.stream().anyMatch(it -> it.weight().isPresent()))
+              : Optional.of(warnings == 1 ? "1 warning" : warnings + " warnings");
+      case 1 -> Optional.of(unreachable.getFirst() + " is unreachable");
+      default -> Optional.of(unreachable.size() + " members are unreachable");
     };
   }
 }

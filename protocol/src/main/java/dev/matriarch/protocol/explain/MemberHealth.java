@@ -41,7 +41,7 @@ public record MemberHealth(Optional<Severity> weight, String state, Link link) {
     var own = conditions.stream().filter(it -> it.member().equals(Optional.of(node))).toList();
     var health =
         cluster
-            .status(node)
+            .currentStatus(node)
             .map(it -> reachable(cluster, it, own))
             .orElse(degraded("unreachable", Link.BROKEN));
     var failsChecks =
@@ -96,7 +96,11 @@ public record MemberHealth(Optional<Severity> weight, String state, Link link) {
       return degraded(status.stateText(), Link.BROKEN);
     }
     // PostgreSQL reports streaming for a minute after it has lost the primary.
-    if (cluster.leader().flatMap(cluster::status).filter(ExplanationFacts::serves).isEmpty()) {
+    if (cluster
+        .leader()
+        .flatMap(cluster::currentStatus)
+        .filter(ExplanationFacts::serves)
+        .isEmpty()) {
       return degraded("no primary", Link.BROKEN);
     }
     var streams = ExplanationFacts.streams(status);

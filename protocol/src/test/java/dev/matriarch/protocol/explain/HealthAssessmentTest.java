@@ -90,6 +90,23 @@ class HealthAssessmentTest {
   }
 
   @Test
+  void aLeaderThatHasFallenSilentIsNotHealthyWhileItIsStillFollowed() {
+    var health =
+        of(healthy().leader(Optional.of(B)).hears(new One(A)).hears(new One(B).primary()).quiet(B));
+    assertThat(health.headline()).isEqualTo("Degraded: b is unreachable");
+    assertThat(health.members().values()).allMatch(it -> it.weight().isPresent());
+  }
+
+  @Test
+  void aPauseAloneIsNoDegradation() {
+    var paused = healthy();
+    paused.paused = true;
+    assertThat(of(paused).headline()).isEqualTo("Paused");
+    assertThat(of(paused.hears(new One(B).broken())).headline())
+        .isEqualTo("Paused and degraded: 1 warning");
+  }
+
+  @Test
   void aMemberThatDoesNotFollowIsAWarning() {
     var broken = of(healthy().hears(new One(B).broken()));
     assertThat(broken.headline()).isEqualTo("Degraded: 1 warning");

@@ -1,4 +1,4 @@
-// What differs between two texts, line by line.
+// What an edit changes in the configuration.
 
 /** Pairs of a sign, ' ', '-' or '+', and a line: the shortest way from one to the other. */
 export function diff(before, after) {
@@ -24,4 +24,42 @@ export function diff(before, after) {
     }
   }
   return lines;
+}
+
+/** Of the lines of indented JSON, the changed ones, each below the lines that open its sections. */
+export function changed(lines) {
+  const depth = ([, line]) => line.search(/\S/);
+  const shown = [];
+  let sections = [];
+  for (const it of lines) {
+    sections = [...sections.filter((section) => depth(section) < depth(it)), it];
+    if (it[0] !== ' ') {
+      shown.push(...sections);
+      sections = [];
+    }
+  }
+  return shown;
+}
+
+const isSection = (value) => value !== null && typeof value === 'object' && !Array.isArray(value);
+
+/** Keys in order at each depth, so that equal settings have equal texts. */
+function sorted(value) {
+  return isSection(value) ? Object.fromEntries(Object.keys(value).sort().map((key) => [key, sorted(value[key])])) : value;
+}
+
+export const write = (settings) => JSON.stringify(sorted(settings), null, 2);
+
+/** The current settings with the changes that led from `before` to `edited`. A list is one value. */
+export function merged(before, edited, current) {
+  if (write(before) === write(edited)) {
+    return current;
+  }
+  if (!isSection(edited) || !isSection(current)) {
+    return edited;
+  }
+  const sides = [isSection(before) ? before : {}, edited, current].map((it) => new Map(Object.entries(it)));
+  return Object.fromEntries(Object.keys({ ...edited, ...current })
+    .map((key) => [key, merged(...sides.map((it) => it.get(key)))])
+    .filter(([, value]) => value !== undefined));
 }

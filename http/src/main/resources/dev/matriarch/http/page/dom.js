@@ -16,11 +16,31 @@ export function el(name, attributes = {}, ...children) {
 
 /**
  * Makes the children of an element what they should be, and touches only what differs: the focus, an
- * open part and what a screen reader reads stay where they are.
+ * open part and what a screen reader reads stay where they are. An element with an id never turns
+ * into another one.
  */
 export function show(parent, ...children) {
-  const wanted = el('div', {}, ...children);
-  sync(parent, wanted);
+  const focused = document.activeElement;
+  const refocus = focusOf(focused);
+  sync(parent, el('div', {}, ...children));
+  if (focused && !focused.isConnected) {
+    refocus();
+  }
+}
+
+/** A function that focuses the element's successor, or else the nearest part around it that still exists. */
+export function focusOf(element) {
+  const ids = [];
+  for (let it = element?.closest('[id]'); it; it = it.parentElement?.closest('[id]')) {
+    ids.push(it.id);
+  }
+  return () => ids.map((id) => document.getElementById(id)).find((it) => it?.matches('button, [tabindex]'))?.focus({ preventScroll: true });
+}
+
+/** A link to the web UI of the agent at this address. */
+export function pageLink(agent) {
+  const href = new URL('/ui/', agent).href;
+  return el('a', { href }, href);
 }
 
 function sync(parent, wanted) {

@@ -1,6 +1,6 @@
 // Reads the event logs of all members, and shows them as one list.
-import { el, show } from './dom.js';
-import { root } from './live.js';
+import { agentOf, isAtMember, login, root, send } from './agents.js';
+import { el, pageLink, show } from './dom.js';
 import { time } from './words.js';
 
 const SHOWN = 40;
@@ -8,8 +8,8 @@ const REFRESH_MS = 3000;
 
 /**
  * @typedef {Record<string, string>} Entry
- * @typedef {{ events: Entry[], unreachable: string[], requesters_hidden: boolean }} Log
- * @typedef {{ seen_by: string, cluster: { members: { name: string }[] } }} Picture
+ * @typedef {{ member: string, events: Entry[], unreachable: string[], requesters_hidden: boolean }} Log
+ * @typedef {import('./agents.js').Picture} Picture
  */
 
 /**
@@ -19,17 +19,28 @@ const REFRESH_MS = 3000;
 const logs = new Map();
 
 /**
+ * The login that a member has refused. Each further attempt would be a line in its audit log.
+ * @type {Map<string, string | undefined>}
+ */
+const refused = new Map();
+
+/**
  * @param {string} name
  * @param {string | undefined} base
  * @returns {Promise<string | undefined>} why the log could not be read
  */
 async function read(name, base) {
   try {
-    const response = await fetch(new URL(`event-log?limit=${SHOWN}`, base),
-      { credentials: 'include', signal: AbortSignal.timeout(REFRESH_MS) });
-    const log = await response.json();
+    const tried = login();
+    const answer = await send(base, ['GET', 'event-log', undefined, { limit: `${SHOWN}` }],
+      { timeoutMs: REFRESH_MS, anonymous: refused.get(name) === tried });
+    /** @type {Log} */
+    const log = JSON.parse(answer.text);
     if (!log.events) {
       return `${name} runs Patroni, which records no events.`;
+    }
+    if (log.requesters_hidden) {
+      refused.set(name, tried);
     }
     logs.set(log.member, log);
     return undefined;
@@ -49,16 +60,17 @@ function item(event) {
     el(event.severity === 'note' ? 'span' : 'b', {}, [event.display_text ?? event.text, ...details].join('; ')));
 }
 
-/**
- * @param {Picture} picture
- * @param {string} base
- */
-async function items({ seen_by: self, cluster: { members } }, base) {
-  const failures = await Promise.all(members.map((it) => read(it.name, it.name === self ? base : root(it))));
+/** @param {Picture} picture */
+async function items(picture) {
+  const { seen_by: self, cluster: { members } } = picture;
+  const own = root(members.find((it) => it.name === self));
+  const asked = members.filter((it) => it.name === self || isAtMember(picture));
+  const failures = await Promise.all(asked.map((it) => read(it.name, agentOf(picture, it.name))));
   const unlisted = (logs.get(self)?.unreachable ?? []).filter((name) => members.every((it) => it.name !== name));
   const byId = new Map([...logs.values()].flatMap((it) => it.events).map((it) => [it.id, it]));
   const events = [...byId.values()].sort((a, b) => Date.parse(a.at) - Date.parse(b.at)).slice(-SHOWN).reverse();
   const notes = [
+    own && asked.length < members.length && el('span', {}, `At this address, the page can reach only ${self}. For all members, open `, pageLink(own)),
     ...failures,
     ...unlisted.map(unreachable),
     events.length === 0 && 'No events.',
@@ -71,12 +83,11 @@ async function items({ seen_by: self, cluster: { members } }, base) {
  * Keeps the list current while the page is visible.
  * @param {HTMLElement} list
  * @param {() => Picture | undefined} picture gives the newest one
- * @param {() => string} base gives the API of the agent that sent it
  */
-export async function followEvents(list, picture, base) {
+export async function followEvents(list, picture) {
   const current = document.hidden ? undefined : picture();
   if (current) {
-    show(list, ...await items(current, base()));
+    show(list, ...await items(current));
   }
-  setTimeout(() => followEvents(list, picture, base), current ? REFRESH_MS : REFRESH_MS / 10);
+  setTimeout(() => followEvents(list, picture), current ? REFRESH_MS : REFRESH_MS / 10);
 }

@@ -1,16 +1,16 @@
 // Puts the newest picture of the cluster on the page.
+import { logOut, root } from './agents.js';
 import { backups } from './backups.js';
-import { el, show } from './dom.js';
+import { el, pageLink, show } from './dom.js';
 import { followEvents } from './events.js';
 import { Live } from './live.js';
 import { members } from './members.js';
-import { candidates, isStopped, listen } from './orders.js';
+import { candidates, isStopped, listen, secureAgent, showMessage } from './orders.js';
 import { failovers, recent } from './past.js';
 import { time } from './words.js';
 
 const at = (id) => document.getElementById(id);
 const MARKS = { well: '✓', note: '✓', warning: '!', alarm: '✕' };
-let newest;
 
 function wellbeing(picture) {
   const { weight, headline, concerns } = picture.wellbeing;
@@ -39,7 +39,7 @@ function facts(picture) {
 }
 
 function button(order, text) {
-  return el('button', { type: 'button', 'data-order': order }, text);
+  return el('button', { type: 'button', id: order, 'data-order': order }, text);
 }
 
 function switchover(picture) {
@@ -50,7 +50,10 @@ function switchover(picture) {
 }
 
 function draw(picture) {
-  newest = picture;
+  // A login from before the agent had TLS must no longer be sent without it.
+  if (secureAgent(picture)) {
+    logOut();
+  }
   const { cluster, wellbeing: { weight, headline } } = picture;
   document.title = `${MARKS[weight]} ${cluster.scope}: ${headline}`;
   document.body.dataset.weight = weight;
@@ -60,14 +63,21 @@ function draw(picture) {
   show(at('orders'),
     !isStopped(picture) && [switchover(picture), cluster.pause ? button('resume', 'Resume …') : button('pause', 'Pause …')],
     (picture.settings || picture.tls === 'required') && button('settings', 'Configuration …'));
+  showMessage(live);
   show(at('members'), ...members(picture));
   show(at('backups'), ...backups(cluster.members));
   show(at('failovers'), ...failovers(picture));
   show(at('facts'), ...facts(picture));
 }
 
-const live = new Live(draw, (failed, known) => {
-  const headline = failed < known ? 'State unknown: the agent does not respond' : 'State unknown: no agent responds';
+/** For a page that cannot go over to them by itself, such as one behind a tunnel. */
+function otherPages(picture) {
+  const others = (picture?.cluster.members ?? []).filter((it) => it.name !== picture.seen_by && root(it));
+  return others.length > 0 && el('ul', {}, others.map((it) => el('li', {}, `Web UI of ${it.name}: `, pageLink(root(it)))));
+}
+
+function drawUnknown(failed, known) {
+  const headline = known > 1 && failed >= known ? 'State unknown: no agent responds' : 'State unknown: the agent does not respond';
   document.title = `? ${headline}`;
   document.body.dataset.weight = 'unknown';
   show(at('source'), failed < known ? 'connecting to another member …' : 'disconnected');
@@ -75,8 +85,12 @@ const live = new Live(draw, (failed, known) => {
     el('p', { class: 'mark alarm', 'aria-hidden': 'true' }, '?'),
     el('div', {},
       el('h1', {}, headline),
-      el('p', {}, 'The information below is out of date. Check the network connection to the members, and their matriarch services or containers.')));
-});
+      el('p', {}, 'The information below is out of date. Check the network connection to the members, and their matriarch services or containers.'),
+      failed >= known && otherPages(live.picture)));
+  showMessage(live);
+}
 
-listen(() => newest, () => live.base);
-followEvents(at('happened'), () => newest, () => live.base);
+const live = new Live(draw, drawUnknown);
+
+listen(live);
+followEvents(at('happened'), () => live.picture);

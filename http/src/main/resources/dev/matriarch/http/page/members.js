@@ -1,6 +1,5 @@
 // The members as a picture: the leader above, the others at its lines.
 import { el } from './dom.js';
-import { root } from './live.js';
 import { candidates, isStopped } from './orders.js';
 import { bytes, role, time } from './words.js';
 
@@ -72,7 +71,7 @@ function pending(member) {
 
 function button(order, member, text, hint) {
   return el('button', {
-    type: 'button', 'data-order': order, 'data-member': member.name, 'data-agent': root(member), 'aria-label': hint,
+    type: 'button', id: `${order}-${member.name}`, 'data-order': order, 'data-member': member.name, 'aria-label': hint,
   }, text);
 }
 
@@ -104,6 +103,7 @@ function card(member, picture) {
     id: `member-${member.name}`,
     class: ['member', weight, leads ? 'leads' : link, waits && 'waits'].filter(Boolean).join(' '),
     'aria-label': member.name,
+    tabindex: -1,
   },
   !leads && el('p', { class: 'wire' }, el('span', {}, [state, lag(member, link)].filter(Boolean).join(' · '))),
   el('div', { class: 'card' },

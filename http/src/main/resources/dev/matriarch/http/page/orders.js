@@ -1,21 +1,17 @@
 // Orders: each is asked about once more, with its reason, and the agents log who gave it and why.
-import { diff } from './diff.js';
-import { el, show } from './dom.js';
+import { agentOf, logIn, logOut, root, send } from './agents.js';
+import { changed, diff, merged, write } from './diff.js';
+import { el, focusOf, pageLink, show } from './dom.js';
+
+const MESSAGE_MS = 30_000;
+const REACH_MS = 5000;
+const READ_SETTINGS = ['GET', 'config', undefined, { format: 'versioned' }];
 
 const dialog = document.getElementById('dialog');
 const said = document.getElementById('said');
 
-/** For as long as the page is open, and nowhere else. */
-let login;
-
-/** Keys in order at each depth, so that equal settings have equal texts. */
-function sorted(value) {
-  return value && typeof value === 'object' && !Array.isArray(value)
-    ? Object.fromEntries(Object.keys(value).sort().map((key) => [key, sorted(value[key])]))
-    : value;
-}
-
-const write = (settings) => JSON.stringify(sorted(settings), null, 2);
+/** The result of the last order, and whether a state of the cluster still agrees with it. */
+let message;
 
 /** Not by `explain` alone: that assumes the loss of the leader, whose agent votes in a switchover. */
 export function candidates(picture) {
@@ -28,7 +24,7 @@ export function candidates(picture) {
 
 export const isStopped = (picture) => picture.wellbeing.concerns.some((it) => it.code === 'cluster_stopped');
 
-/** What each order asks and sends. */
+/** What each order asks and sends. It goes to the agent of `member`, or else to the one that serves the picture. */
 const ORDERS = {
   switchover: (picture, { member }) => {
     const leader = picture.lease.holder;
@@ -36,26 +32,28 @@ const ORDERS = {
     return {
       title: member ? `Switch over to ${member}?` : 'Switch over to another member?',
       text: `${leader} becomes a replica. Writes are interrupted briefly.`,
-      warnings: (base) => losses(picture.cluster.members.find((it) => it.name === leader)?.api_url ?? base),
+      warnings: () => losses(agentOf(picture, leader)),
       fields: member ? [] : [choice('candidate', 'New leader', names)],
       go: 'Switch over',
       call: (form) => ['POST', 'switchover', { leader, candidate: member ?? form.get('candidate') }],
+      nextLeader: (form) => member ?? form.get('candidate'),
     };
   },
-  restart: (picture, { member, agent }) => ({
+  restart: (picture, { member }) => ({
     title: `Restart PostgreSQL on ${member}?`,
     text: member === picture.lease.holder
       ? 'This member is the leader. Its clients are disconnected, and the cluster accepts no writes until PostgreSQL is running again.'
       : 'Clients of this member are disconnected until PostgreSQL is running again. The leader keeps running.',
     go: 'Restart',
-    agent,
-    call: () => ['POST', 'restart', {}],
+    member,
+    // The leader names no role, because it has none while its PostgreSQL is down.
+    call: () => ['POST', 'restart', member === picture.lease.holder ? {} : { role: 'replica' }],
   }),
-  rebuild: (_, { member, agent }) => ({
+  rebuild: (_, { member }) => ({
     title: `Reinitialize ${member}?`,
     text: 'The data directory is renamed and kept, and a new one is cloned from the leader. This can take a long time. The member cannot be promoted until the clone is complete.',
     go: 'Reinitialize',
-    agent,
+    member,
     call: () => ['POST', 'reinitialize', { details: true }],
   }),
   pause: () => ({
@@ -76,25 +74,29 @@ const ORDERS = {
         title: 'Dynamic configuration',
         text: 'This cluster shows its configuration only after a login.',
         go: 'Show',
-        call: () => ['GET', 'config', undefined, { format: 'versioned' }],
+        call: () => READ_SETTINGS,
         next: (answer) => ORDERS.settings(JSON.parse(answer)),
       };
     }
-    const before = write(picture.settings);
-    const version = picture.settings_version;
+    let { settings, settings_version: version } = picture;
+    const field = el('textarea', { rows: 16, spellcheck: 'false', autocomplete: 'off' }, write(settings));
+    const edited = () => JSON.parse(field.value);
     return {
       title: 'Dynamic configuration',
       text: 'These settings apply to all members. You can review the changes before they are applied.',
       wide: true,
-      fields: [el('label', {}, 'Configuration (JSON)',
-        el('textarea', { name: 'settings', rows: 16, spellcheck: 'false', autocomplete: 'off' }, before))],
+      fields: [el('label', {}, 'Configuration (JSON)', field)],
       go: 'Review changes',
-      review: (form) => {
-        const after = write(JSON.parse(form.get('settings')));
-        return after === before ? undefined : diff(before, after);
-      },
+      review: () => changed(diff(write(settings), write(edited()))),
       goAfterReview: 'Apply changes',
-      call: (form) => ['PUT', 'config', JSON.parse(form.get('settings')), { expected: version }],
+      call: () => ['PUT', 'config', edited(), { expected: version }],
+      // Moves the edit onto a newer configuration, and says whether there is one.
+      rebase: (current) => {
+        const isNewer = current.settings_version !== version;
+        field.value = write(merged(settings, edited(), current.settings));
+        ({ settings, settings_version: version } = current);
+        return isNewer;
+      },
     };
   },
 };
@@ -108,17 +110,6 @@ function text(name, label, more = {}) {
   return el('label', {}, label, el('input', { name, autocomplete: 'off', ...more }));
 }
 
-async function send(base, [method, path, body, query = {}], reason) {
-  const url = new URL(path, base);
-  Object.entries({ ...query, ...(reason && { reason }) }).forEach(([key, value]) => url.searchParams.set(key, value));
-  const headers = { 'Content-Type': 'application/json', 'X-Matriarch-Page': '1' };
-  if (login) {
-    headers.Authorization = `Basic ${login}`;
-  }
-  const response = await fetch(url, { method, headers, body: JSON.stringify(body), credentials: 'include' });
-  return { status: response.status, text: await response.text() };
-}
-
 /** What a switchover would discard. Without a login nothing is known yet, and the order asks for one. */
 async function losses(leader) {
   const answer = await send(leader, ['POST', 'check-switchover', {}]).catch(() => undefined);
@@ -128,8 +119,9 @@ async function losses(leader) {
   return answer?.status === 401 ? [] : ['Could not check the leader for unlogged tables and index builds, which a switchover discards.'];
 }
 
-const encoded = (name, password) =>
-  btoa(String.fromCharCode(...new TextEncoder().encode(`${name}:${password}`)));
+/** A failed request does not tell whether it has arrived, so a harmless one goes first. */
+const reaches = (agent) =>
+  send(agent, ['GET', 'liveness'], { timeoutMs: REACH_MS, anonymous: true }).then(() => true, () => false);
 
 function differences(lines) {
   return el('pre', { class: 'diff', tabindex: 0, 'aria-label': 'Changes' },
@@ -137,108 +129,202 @@ function differences(lines) {
       el('span', { class: { '-': 'gone', '+': 'new' }[sign] ?? 'same' }, `${sign} ${line}\n`)));
 }
 
-/** The address of this page with TLS, if it was loaded without and the agent accepts TLS. */
-function securePage(picture) {
+/** The address of this page's agent with TLS, if the page was loaded without and the agent accepts TLS. */
+export function secureAgent(picture) {
   if (location.protocol === 'https:' || !picture.tls || picture.tls === 'none') {
     return undefined;
   }
   const own = picture.cluster.members.find((it) => it.name === picture.seen_by);
-  return new URL('/ui/', (own?.api_url ?? location.href).replace(/^http:/, 'https:')).href;
+  return (root(own) ?? location.href).replace(/^http:/, 'https:');
 }
 
-/** Asks once more, and stays open until the order is done, refused or given up. */
-function ask(order, base, picture) {
+/** Shows the result of the last order, as far as it still holds. */
+export function showMessage(live) {
+  show(said, message?.holds(live) && message.text);
+}
+
+function say(live, text, holds) {
+  message = { text, holds };
+  showMessage(live);
+}
+
+/** A success belongs to the leader that it was achieved with. */
+function saySuccess(live, text, leader) {
+  const until = performance.now() + MESSAGE_MS;
+  say(live, text, () => live.isCurrent && live.picture.lease.holder === leader && performance.now() < until);
+  setTimeout(() => showMessage(live), MESSAGE_MS + 100);
+}
+
+/**
+ * Asks once more, and stays open until the order is done or the dialog is closed.
+ *
+ * @param obstacle says why the question no longer fits the cluster
+ */
+function ask(order, live, obstacle) {
   const trouble = el('p', { class: 'trouble', role: 'alert' });
-  const extra = el('div');
+  const progress = el('p', { class: 'quiet', role: 'status' });
+  const changes = el('div');
+  const credentials = el('div', { class: 'login' });
+  const close = el('button', { type: 'button', 'data-close': true }, 'Cancel');
   const go = el('button', { class: 'go', type: 'submit' }, order.go);
   const form = el('form', { method: 'dialog', class: order.wide ? 'wide' : undefined },
     el('h2', { id: 'dialog-title' }, order.title),
     el('p', {}, order.text),
     order.fields ?? [],
-    extra,
+    changes,
+    credentials,
     text('reason', 'Reason (optional, written to the agent’s log)', { maxlength: 300 }),
     trouble,
-    el('p', { class: 'choice' },
-      el('button', { type: 'button', value: 'no', 'data-close': true }, 'Cancel'),
-      go));
-  let reviewed;
+    progress,
+    el('p', { class: 'choice' }, close, go));
+  const isOpen = () => dialog.open && form.isConnected;
+  const isWorking = () => go.ariaDisabled === 'true';
+  let reviewed = false;
   let warned = false;
 
+  function label() {
+    const action = reviewed ? order.goAfterReview : `${order.go}${warned ? ' anyway' : ''}`;
+    show(go, isWorking() ? 'Working …' : action);
+  }
+
+  function review() {
+    const lines = order.review();
+    reviewed = lines.length > 0;
+    show(changes, reviewed ? differences(lines) : el('p', {}, 'No changes.'));
+    changes.scrollIntoView({ block: 'nearest' });
+  }
+
+  /** Returns why the order must not be sent now. */
+  async function check(name) {
+    const agent = agentOf(live.picture, name);
+    if (!await reaches(agent)) {
+      const announced = root(live.picture.cluster.members.find((it) => it.name === name));
+      return [`This page cannot reach ${name}, so nothing was sent.`, announced && ' Continue at ', announced && pageLink(announced)];
+    }
+    const warnings = order.warnings && !warned ? await order.warnings() : [];
+    warned ||= warnings.length > 0;
+    return warnings.length > 0 ? warnings.join(' ') : obstacle();
+  }
+
+  function askForLogin(data) {
+    logOut();
+    show(credentials,
+      text('username', 'User name', { autocomplete: 'username', required: true }),
+      text('password', 'Password', { type: 'password', autocomplete: 'current-password', required: true }));
+    const [name, password] = credentials.querySelectorAll('input');
+    password.value = '';
+    (data.has('username') ? password : name).focus();
+    return data.has('username') ? 'Incorrect user name or password.' : 'Authentication is required.';
+  }
+
+  async function explain(answer, agent, data) {
+    const secure = secureAgent(live.picture);
+    if (secure && (answer.status === 401 || live.picture.tls === 'required')) {
+      return ['A login requires TLS. Import the cluster’s ca.crt into the browser, and continue at ', pageLink(secure)];
+    }
+    if (answer.status === 401) {
+      return askForLogin(data);
+    }
+    const current = answer.status === 409 && order.rebase && isOpen() && await send(agent, READ_SETTINGS).catch(() => undefined);
+    if (current?.status === 200 && order.rebase(JSON.parse(current.text))) {
+      review();
+      return 'The configuration was changed meanwhile, so nothing was applied. Your edit is now based on the new one. Review it again.';
+    }
+    return answer.text;
+  }
+
+  /** Returns what went wrong. */
+  async function carryOut(data) {
+    const name = order.member ?? live.picture.seen_by;
+    const agent = agentOf(live.picture, name);
+    const call = order.call(data);
+    const refusal = obstacle() ?? await check(name);
+    if (!isOpen() || refusal) {
+      return isOpen() && refusal;
+    }
+    show(close, 'Close');
+    show(progress, 'The request was sent. Closing this dialog does not cancel it.');
+    const answer = await send(agent, call, { reason: data.get('reason') }).catch(() => undefined);
+    show(progress);
+    if (!answer) {
+      return 'The agent did not respond, so the outcome is unknown. Check the cluster state before you try again.';
+    }
+    if (answer.status !== 401) {
+      show(credentials);
+    }
+    show(close, answer.status < 500 ? 'Cancel' : 'Close');
+    if (answer.status >= 300) {
+      return explain(answer, agent, data);
+    }
+    if (!order.next) {
+      saySuccess(live, call[1] === 'config' ? 'The configuration was changed.' : answer.text, order.nextLeader?.(data) ?? live.picture.lease.holder);
+    }
+    if (isOpen()) {
+      order.next ? ask(order.next(answer.text), live, obstacle) : dialog.close();
+    }
+    return undefined;
+  }
+
+  form.querySelector('textarea')?.addEventListener('input', () => {
+    reviewed = false;
+    show(changes);
+    label();
+  });
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
+    if (isWorking()) {
+      return;
+    }
     show(trouble);
     const data = new FormData(form);
+    if (data.has('username')) {
+      logIn(data.get('username'), data.get('password'));
+    }
+    // A disabled button would lose the focus.
+    go.ariaDisabled = 'true';
+    label();
     try {
-      if (order.review && reviewed !== data.get('settings')) {
-        const lines = order.review(data);
-        show(extra, lines ? differences(lines) : el('p', {}, 'No changes.'));
-        reviewed = lines && data.get('settings');
-        show(go, lines ? order.goAfterReview : order.go);
-        return;
-      }
-      if (data.has('username')) {
-        login = encoded(data.get('username'), data.get('password'));
-      }
-      go.disabled = true;
-      show(go, 'Working …');
-      const warnings = order.warnings && !warned ? await order.warnings(base) : [];
-      if (warnings.length > 0) {
-        warned = true;
-        show(trouble, warnings.join(' '));
-        go.disabled = false;
-        show(go, `${order.go} anyway`);
-        return;
-      }
-      const answer = await send(order.agent ?? base, order.call(data), data.get('reason'));
-      if (answer.status < 300 && order.next) {
-        ask(order.next(answer.text), base, picture);
-        return;
-      }
-      if (answer.status < 300) {
-        show(said, order.call(data)[1] === 'config' ? 'The configuration was changed.' : answer.text);
-        dialog.close();
-        return;
-      }
-      const secure = securePage(picture);
-      if (secure && (answer.status === 401 || picture.tls === 'required')) {
-        show(trouble, 'A login requires TLS. Import the cluster’s ca.crt into the browser, and continue at ', el('a', { href: secure }, secure));
-      } else if (answer.status === 401) {
-        login = undefined;
-        show(extra, el('div', { class: 'login' },
-          text('username', 'User name', { autocomplete: 'username', required: true }),
-          text('password', 'Password', { type: 'password', autocomplete: 'current-password', required: true })));
-        const [name, password] = extra.querySelectorAll('input');
-        password.value = '';
-        (data.has('username') ? password : name).focus();
-        show(trouble, data.has('username') ? 'Incorrect user name or password.' : 'Authentication is required.');
-      } else {
-        show(trouble, answer.text);
+      const problem = order.review && !reviewed ? review() : await carryOut(data);
+      show(trouble, problem);
+      if (problem && !isOpen()) {
+        say(live, `${order.title.replace(/\?$/, '')}: ${trouble.textContent}`, () => true);
       }
     } catch (failure) {
-      show(trouble, failure instanceof SyntaxError
-        ? `The configuration is not valid JSON: ${failure.message}`
-        : 'The agent did not respond, so the outcome is unknown. Check the cluster state before you try again.');
+      show(trouble, failure instanceof SyntaxError ? `The configuration is not valid JSON: ${failure.message}` : `${failure}`);
     }
-    go.disabled = false;
-    show(go, reviewed ? order.goAfterReview : order.go);
+    trouble.scrollIntoView({ block: 'nearest' });
+    go.ariaDisabled = 'false';
+    label();
   });
   dialog.replaceChildren(form);
   dialog.showModal();
+  if (!form.contains(document.activeElement)) {
+    form.querySelector('textarea, input').focus();
+  }
 }
 
-/**
- * Listens for clicks on orders.
- *
- * @param picture gives the newest one
- * @param base gives the API of the agent that answers
- */
-export function listen(picture, base) {
+/** Listens for clicks on orders. An order is sent only while the page still offers it with the same words. */
+export function listen(live) {
+  let refocus;
+  dialog.addEventListener('close', () => refocus());
   document.addEventListener('click', (event) => {
     const button = event.target.closest('button');
     if (button?.dataset.close !== undefined) {
       dialog.close();
     } else if (button?.dataset.order) {
-      ask(ORDERS[button.dataset.order](picture(), button.dataset), base(), picture());
+      const now = () => ORDERS[button.dataset.order](live.picture, button.dataset);
+      const order = now();
+      refocus = focusOf(button);
+      message = undefined;
+      showMessage(live);
+      ask(order, live, () => {
+        if (!live.isCurrent) {
+          return 'The state of the cluster is unknown, so nothing was sent. Try again when the page is connected.';
+        }
+        return document.getElementById(button.id) && now().text === order.text
+          ? undefined
+          : 'The cluster has changed since this dialog was opened, so nothing was sent. Close it, and check the members.';
+      });
     }
   });
 }

@@ -2,10 +2,12 @@ package dev.matriarch.multijvm.browser;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.ChildProcess;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.LogFile;
+import dev.matriarch.multijvm.store.NetworkTunnel;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -13,12 +15,16 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.stream.Stream;
 
 /** A headless Chromium with one tab, controlled through the DevTools protocol. */
@@ -29,9 +35,12 @@ public final class Browser implements AutoCloseable {
   private final ChildProcess process;
   private final HttpClient http;
   private final DevTools tab;
+  private final Optional<NetworkTunnel> tunnel;
 
-  private Browser(ChildProcess process, HttpClient http, DevTools tab) {
+  private Browser(
+      ChildProcess process, HttpClient http, DevTools tab, Optional<NetworkTunnel> tunnel) {
     this.process = process;
+    this.tunnel = tunnel;
     this.http = http;
     this.tab = tab;
   }
@@ -48,6 +57,11 @@ public final class Browser implements AutoCloseable {
    * @param options further arguments for Chromium
    */
   public static Browser start(Path profile, String... options) {
+    return start(Optional.empty(), profile, options);
+  }
+
+  /** As {@link #start(Path, String...)}, in a network namespace; empty means that of the test. */
+  public static Browser start(Optional<String> namespace, Path profile, String... options) {
     var command = new ArrayList<>(List.of(program().orElseThrow().toString()));
     command.addAll(
         List.of(
@@ -55,6 +69,7 @@ public final class Browser implements AutoCloseable {
             "--disable-gpu",
             "--disable-quic",
             "--no-first-run",
+            "--no-proxy-server",
             "--disable-background-networking",
             "--disable-component-update",
             "--disable-sync",
@@ -65,20 +80,41 @@ public final class Browser implements AutoCloseable {
     }
     command.addAll(List.of(options));
     command.add("about:blank");
-    var process = new Launch(command).start(profile.resolveSibling(profile.getFileName() + ".log"));
+    var process =
+        new Launch(command)
+            .inside(namespace)
+            .start(profile.resolveSibling(profile.getFileName() + ".log"));
     var http = HttpClient.newHttpClient();
     try {
       var port = new LogFile(profile.resolve("DevToolsActivePort"));
       Await.until("the browser", PATIENCE, () -> port.lines().size() > 1, () -> "it did not start");
-      var tab = DevTools.connect(http, tab(http, Integer.parseInt(port.lines().getFirst())));
+      var own = Integer.parseInt(port.lines().getFirst());
+      var tunnel =
+          namespace.map(it -> new NetworkTunnel(new Place("127.0.0.1", 0, own, 0, namespace), it));
+      var tab = DevTools.connect(http, tab(http, tunnel.map(NetworkTunnel::port).orElse(own)));
       for (var domain : List.of("Page", "Runtime", "Log", "Network")) {
         tab.call(domain + ".enable", Map.of());
       }
-      return new Browser(process, http, tab);
+      return new Browser(process, http, tab, tunnel);
     } catch (IOException | RuntimeException e) {
       process.close();
       throw new IllegalStateException("could not connect to the browser", e);
     }
+  }
+
+  /** The option that makes Chromium accept the keys of these certificates. */
+  public static String trusting(List<Path> certificates)
+      throws IOException, GeneralSecurityException {
+    var hashes = new StringJoiner(",", "--ignore-certificate-errors-spki-list=", "");
+    for (var certificate : certificates) {
+      try (var in = Files.newInputStream(certificate)) {
+        var key = CertificateFactory.getInstance("X.509").generateCertificate(in).getPublicKey();
+        hashes.add(
+            Base64.getEncoder()
+                .encodeToString(MessageDigest.getInstance("SHA-256").digest(key.getEncoded())));
+      }
+    }
+    return hashes.toString();
   }
 
   private static URI tab(HttpClient http, int port) throws IOException {
@@ -134,8 +170,20 @@ public final class Browser implements AutoCloseable {
         () -> text("body"));
   }
 
+  /** Waits until an expression of JavaScript is true. */
+  public void await(String condition) {
+    Await.until(
+        condition,
+        PATIENCE,
+        () -> value("!!(%s)".formatted(condition)).asBoolean(),
+        () -> text("body"));
+  }
+
+  /** Focuses an element and clicks it, as a mouse does. */
   public void click(String selector) {
-    value("document.querySelector(%s).click()".formatted(JSON.valueToTree(selector)));
+    value(
+        "(it => { it.focus(); it.click(); })(document.querySelector(%s))"
+            .formatted(JSON.valueToTree(selector)));
   }
 
   /** Types into whatever has the focus. */
@@ -171,6 +219,7 @@ public final class Browser implements AutoCloseable {
   @Override
   public void close() {
     http.shutdownNow();
+    tunnel.ifPresent(NetworkTunnel::close);
     process.close();
   }
 }

@@ -7,10 +7,6 @@ import dev.matriarch.multijvm.browser.Browser;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.cert.CertificateFactory;
-import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,7 +48,7 @@ class SecurePageTest {
       try (var browser =
           Browser.start(
               Files.createDirectory(cluster.folder().resolve("browser")),
-              trusting(etc.resolve("member.crt")))) {
+              Browser.trusting(List.of(etc.resolve("member.crt"))))) {
         changeTtl(browser, node);
       }
       assertThat(node.operate("show-config")).contains(COMMAND, "ttl: 17");
@@ -92,15 +88,5 @@ class SecurePageTest {
     browser.awaitText("#orders", "Configuration");
     browser.click("#orders button[data-order=settings]");
     browser.click("dialog .go");
-  }
-
-  /** Makes Chromium accept this one key. */
-  private static String trusting(Path certificate) throws Exception {
-    try (var in = Files.newInputStream(certificate)) {
-      var key = CertificateFactory.getInstance("X.509").generateCertificate(in).getPublicKey();
-      return "--ignore-certificate-errors-spki-list="
-          + Base64.getEncoder()
-              .encodeToString(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()));
-    }
   }
 }

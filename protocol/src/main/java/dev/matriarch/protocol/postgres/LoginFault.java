@@ -39,13 +39,13 @@ public enum LoginFault {
       case "57014" -> SILENT;
       case "08004" -> REFUSED;
       case "XX001", "XX002" -> DAMAGED;
-      case "3D000", "22023" -> namesPath ? DAMAGED : REFUSED;
+      case "3D000", "22023", "42809" -> namesPath ? DAMAGED : REFUSED;
       case "42501" -> namesPath ? BROKEN : REFUSED;
       case "58P01" ->
           switch (sourceFile) {
             case "dfmgr.c" -> MISSING_LIBRARY;
             case "md.c" -> DAMAGED;
-            default -> BROKEN;
+            default -> namesPath ? DAMAGED : BROKEN;
           };
       default ->
           switch (sqlState.length() < 2 ? "" : sqlState.substring(0, 2)) {

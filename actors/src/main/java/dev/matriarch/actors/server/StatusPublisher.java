@@ -3,6 +3,7 @@ package dev.matriarch.actors.server;
 import dev.matriarch.actors.event.Event;
 import dev.matriarch.actors.journal.ConditionLog;
 import dev.matriarch.actors.leadership.Membership;
+import dev.matriarch.actors.upkeep.AgentVolumeWatch;
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.condition.Problems;
@@ -78,6 +79,7 @@ public final class StatusPublisher {
   private final Latest<Optional<ScheduledRestart>> scheduled;
   private final Problems problems = new Problems();
   private final PrimaryWatch primary = new PrimaryWatch(problems);
+  private final AgentVolumeWatch volume = new AgentVolumeWatch(problems);
   private final Problems ofProcess;
   private final Consumer<Event> events;
   private final Latest<Optional<Warmth>> warmth = new Latest<>(Optional.empty());
@@ -152,6 +154,7 @@ public final class StatusPublisher {
       Decision decision,
       Duration now) {
     var agent = settings.get();
+    volume.look(agent, now);
     problems.report(
         "threads",
         BackgroundTask.threadShortage()

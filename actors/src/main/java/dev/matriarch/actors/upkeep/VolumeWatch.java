@@ -75,7 +75,7 @@ public final class VolumeWatch {
   }
 
   /** Empty if the directory does not exist, as before a clone. */
-  private static Optional<DiskSpace> space(String volume, File directory) {
+  static Optional<DiskSpace> space(String volume, File directory) {
     var total = directory.getTotalSpace();
     var used = total - directory.getFreeSpace();
     var free = directory.getUsableSpace();

@@ -65,6 +65,10 @@ class VoterDiskTest {
                           "dd", "if=/dev/zero", "of=" + ballast(standby), "bs=1M", "count=100")))
               .contains("No space left");
         }
+        cluster.await(
+            "the warning",
+            TestCluster.TIMEOUT,
+            () -> leader.rest().get("/cluster").body().contains("on its cluster.data_dir volume"));
         try (var _ =
             leader
                 .terminal("edit-config", "-s", "loop_wait=3", "--force")

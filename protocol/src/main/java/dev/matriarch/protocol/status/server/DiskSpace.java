@@ -24,15 +24,21 @@ public record DiskSpace(String volume, long freeBytes, long sizeBytes) {
     return bytes - bytes % Math.max(1, Long.highestOneBit(bytes) >> 6);
   }
 
+  /** Present if the volume is nearly full. */
+  public Optional<Condition> warning() {
+    return Optional.of(
+            "is low on disk space: %d of %d MB are free on its %s volume"
+                .formatted(freeBytes >> 20, sizeBytes >> 20, volume))
+        .filter(_ -> freeBytes < Math.min(sizeBytes / 10, AMPLE_BYTES))
+        .map(ConditionCode.DISK_LOW::of);
+  }
+
   /** Names only the fullest volume, because several are usually on one file system. */
   public static Optional<Condition> shortage(List<DiskSpace> disks) {
     return disks.stream()
-        .filter(it -> it.freeBytes < Math.min(it.sizeBytes / 10, AMPLE_BYTES))
-        .min(Comparator.comparingLong(DiskSpace::freeBytes))
-        .map(it ->
-            "is low on disk space: %d of %d MB are free on its %s volume"
-                .formatted(it.freeBytes >> 20, it.sizeBytes >> 20, it.volume))
-        .map(ConditionCode.DISK_LOW::of)
+        .sorted(Comparator.comparingLong(DiskSpace::freeBytes))
+        .flatMap(it -> it.warning().stream())
+        .findFirst()
         .map(it -> it.advise("Enlarge it or free up space, but never delete files in pg_wal"));
   }
 }

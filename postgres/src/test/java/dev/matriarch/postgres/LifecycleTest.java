@@ -15,6 +15,7 @@ import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.os.SharedMemory;
 import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.DisplacedPostmaster;
 import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PgStop;
@@ -39,6 +40,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("postgres")
 class LifecycleTest {
@@ -87,6 +90,24 @@ class LifecycleTest {
     assertThat(control.limits()).containsEntry("max_connections", 100).hasSize(5);
     assertThat(new PgStop(instance.dataDir, PgStop.Mode.FAST, TIMEOUT).run())
         .isEqualTo(new Outcome.Done("PostgreSQL is not running"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rm -r data", "mv data moved", "rm data/postmaster.pid"})
+  void aServerThatItsDirectoryNoLongerShowsIsFoundAndStopped(String command) throws Exception {
+    var postmaster = instance.primary().postmaster();
+    var children = ServerProcesses.children(postmaster);
+    assertThat(DisplacedPostmaster.find(instance.home)).isEmpty();
+
+    TestInstance.run(
+        Optional.empty(), "sh", "-c", "cd \"$0\" && " + command, instance.root.toString());
+
+    var displaced = DisplacedPostmaster.find(instance.home).orElseThrow();
+    assertThat(displaced.hasLostLockFile()).isTrue();
+    assertThat(displaced.stop(TIMEOUT)).isInstanceOf(Outcome.Done.class);
+    assertThat(postmaster.alive()).isFalse();
+    assertThat(children).isNotEmpty().noneMatch(ProcessId::alive);
+    assertThat(DisplacedPostmaster.find(instance.home)).isEmpty();
   }
 
   @Test

@@ -195,6 +195,11 @@ public final class Guardian implements AutoCloseable {
             processes -> connect(controlDir, processes, Baseline.in(controlDir, Optional.empty())));
   }
 
+  /** The postmaster of a running guardian, whatever the data directory shows. */
+  public static Optional<ProcessId> postmasterOf(Path controlDir) {
+    return findRunning(controlDir).map(Processes::postmaster).filter(ProcessId::alive);
+  }
+
   /**
    * Sends the end of the lease. It replaces the previous deadline, even if it is earlier.
    *

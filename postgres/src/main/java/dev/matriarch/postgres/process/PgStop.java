@@ -56,9 +56,15 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     if (running.isEmpty()) {
       return withoutOrphans("PostgreSQL is not running");
     }
-    var postmaster = running.get().process();
+    return stop(running.get().process(), new SenderDrain(drain, slots, Set.of()));
+  }
+
+  Outcome stop(ProcessId postmaster) {
+    return stop(postmaster, new SenderDrain(DRAIN, List.of(), Set.of()));
+  }
+
+  private Outcome stop(ProcessId postmaster, SenderDrain blockers) {
     var began = System.nanoTime();
-    var blockers = new SenderDrain(drain, slots, Set.of());
     postmaster.signal(mode.signal);
     postmaster.signal(PosixCalls.SIGCONT); // a suspended postmaster would not handle the signal
     try {

@@ -7,6 +7,7 @@ import dev.matriarch.actors.operation.Operations;
 import dev.matriarch.actors.settings.LeaderComparison;
 import dev.matriarch.actors.upkeep.AheadWatch;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
+import dev.matriarch.actors.upkeep.ChecksumWatch;
 import dev.matriarch.actors.upkeep.CollationWatch;
 import dev.matriarch.actors.upkeep.CommitSettingsWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
@@ -112,6 +113,7 @@ public final class LocalServer {
   private final RewindLoginWatch rewindLogin;
   private final CommitSettingsWatch commitSettings;
   private final WraparoundWatch wraparound;
+  private final ChecksumWatch checksums;
   private final CollationWatch collations;
   private final StreamTlsWatch streamTls;
   private final StandbyIdentityWatch identity;
@@ -159,6 +161,7 @@ public final class LocalServer {
     rewindLogin = new RewindLoginWatch(host, problems);
     commitSettings = new CommitSettingsWatch(host, problems, events);
     wraparound = new WraparoundWatch(host, problems);
+    checksums = new ChecksumWatch(host, problems);
     collations = new CollationWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
     identity = new StandbyIdentityWatch(host, problems);
@@ -341,6 +344,7 @@ public final class LocalServer {
     rewindLogin.look(node, now);
     commitSettings.look(node, now);
     wraparound.look(node, now);
+    checksums.look(node, now);
     collations.look(node, now);
     streamTls.look(node, now);
     identity.look(node, now);

@@ -6,6 +6,7 @@ import static dev.matriarch.multijvm.health.Breakage.Effect.PRIMARY_STAYS;
 import static dev.matriarch.multijvm.health.Breakage.Effect.WRITES_RESUME;
 import static dev.matriarch.multijvm.health.Breakage.cured;
 import static dev.matriarch.multijvm.health.Breakage.reported;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.ResourceLimit;
@@ -181,6 +182,7 @@ final class Breakages {
               "member_unreachable",
               WRITES_RESUME,
               it -> it.primary.crash()),
+          reported("primary-page-damaged", "damaged_pages", PRIMARY_STAYS, Breakages::damagePage),
           reported("primary-read-only", "commits_failing", WRITES_RESUME, Breakages::makeReadOnly),
           reported(
               "pgbouncer-database-disabled",
@@ -207,6 +209,27 @@ final class Breakages {
     scene.execute(scene.primary, "DROP DATABASE postgres WITH (FORCE)");
     scene.repairBy(() -> scene.execute(scene.primary, "CREATE DATABASE postgres"));
     Await.pause(WatchedCluster.START_TIMEOUT.plusSeconds(5));
+  }
+
+  /** A table that is rewritten bypasses the shared buffers, so its next reader gets the file. */
+  private static void damagePage(Scene scene) throws SQLException {
+    var primary = scene.primary;
+    scene.execute(primary, "CREATE TABLE damaged AS SELECT 1 AS n", "VACUUM FULL damaged");
+    scene.repairBy(() -> scene.execute(primary, "DROP TABLE damaged", "SELECT pg_stat_reset()"));
+    try (var link = scene.watched.asSuperuser(primary).connect()) {
+      var file = primary.dataDir().resolve(link.ask("SELECT pg_relation_filepath('damaged')"));
+      OsProcess.require(
+          List.of(
+              "dd",
+              "if=/dev/urandom",
+              "of=" + file,
+              "bs=64",
+              "seek=64",
+              "count=1",
+              "conv=notrunc"));
+    }
+    assertThatThrownBy(() -> scene.execute(primary, "SELECT n FROM damaged"))
+        .hasMessageContaining("invalid page");
   }
 
   private static void makeReadOnly(Scene scene) throws SQLException {

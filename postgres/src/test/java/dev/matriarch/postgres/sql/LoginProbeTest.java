@@ -1,8 +1,10 @@
 package dev.matriarch.postgres.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -19,6 +21,7 @@ import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -110,6 +113,18 @@ class LoginProbeTest {
       assertThat(attempt(server.in("gone"), postmaster).fault()).contains(LoginFault.REFUSED);
       instance.execute("CREATE ROLE app LOGIN; REVOKE CONNECT ON DATABASE postgres FROM PUBLIC");
       assertThat(attempt(as("app", instance), postmaster).fault()).contains(LoginFault.REFUSED);
+      var hba = instance.dataDir.resolve("pg_hba.conf");
+      Files.writeString(
+          hba,
+          "host all base/1 all reject\nhost all base/2 all password\n" + Files.readString(hba));
+      instance.execute("SELECT pg_reload_conf()");
+      var wrong = PgConnection.to(server.server(), new Credentials("base/2", Optional.of("wrong")));
+      TestHost.eventually(
+          "the reload",
+          () -> attempt(as("base/1", instance), postmaster).toString().contains("pg_hba.conf"));
+      assertThat(List.of(as("base/1", instance), wrong))
+          .as("refusals that seem to name a path")
+          .allMatch(it -> attempt(it, postmaster).fault().equals(Optional.of(LoginFault.REFUSED)));
 
       var directory =
           instance.dataDir.resolve(
@@ -117,10 +132,38 @@ class LoginProbeTest {
       Files.setPosixFilePermissions(directory, Set.of());
       assertThat(attempt(server, postmaster).fault()).contains(LoginFault.BROKEN);
       Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+      Files.delete(directory.resolve("pg_filenode.map"));
+      assertThat(attempt(server, postmaster).fault()).contains(LoginFault.DAMAGED);
       DurableFiles.deleteContent(directory);
       assertThat(attempt(server, postmaster).fault()).contains(LoginFault.DAMAGED);
       Files.delete(directory);
       assertThat(attempt(server, postmaster).fault()).contains(LoginFault.DAMAGED);
+      Files.createFile(directory);
+      PgFixture.own(directory);
+      assertThat(attempt(server, postmaster).fault()).contains(LoginFault.DAMAGED);
+    }
+  }
+
+  @Test
+  void aDamagedPageIsReportedOnceItWasReadButIsNoOutage() throws Exception {
+    try (var instance = TestInstance.create()) {
+      instance.primary();
+      instance.execute("CREATE TABLE t AS SELECT 1 AS n");
+      var file = instance.dataDir.resolve(instance.query("SELECT pg_relation_filepath('t')"));
+      instance.stop(PgStop.Mode.FAST);
+      var page = Files.readAllBytes(file);
+      page[page.length - 1] ^= 1;
+      Files.write(file, page);
+      var postmaster = instance.primary().postmaster();
+      try (var connection = instance.connect()) {
+        assertThat(ChecksumFailures.condition(connection)).isEmpty();
+        assertThatThrownBy(() -> instance.query("SELECT n FROM t"))
+            .hasMessageContaining("invalid page");
+        TestHost.eventually("the count", () -> ChecksumFailures.condition(connection).isPresent());
+        assertThat(ChecksumFailures.condition(connection).orElseThrow().text())
+            .endsWith("in database postgres");
+      }
+      assertThat(attempt(as("postgres", instance), postmaster).accepted()).isPresent();
     }
   }
 

@@ -219,8 +219,43 @@ class ConnectionFaultsTest {
     cluster.await(_ -> !faults.receiverMissing);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"quorum", "on"})
+  void commitsStopWaitingForStandbysThatKeepReconnectingAndConfirmNothing(String mode) {
+    var leader = start(mode);
+    var standbys = cluster.others(leader);
+    standbys.forEach(it -> it.stalled = true);
+    pass(1);
+    var acknowledged = world.commits.count();
+
+    for (var second = 0; second < 20; second++) {
+      standbys.forEach(it -> it.postgres.faults.cannotConnect = true);
+      standbys.forEach(it -> it.postgres.replication.disconnect());
+      cluster.pass(400_000);
+      standbys.forEach(it -> it.postgres.faults.cannotConnect = false);
+      cluster.pass(600_000);
+    }
+
+    assertThat(world.commits.count()).isGreaterThan(acknowledged);
+    standbys.forEach(it -> it.stalled = false);
+    assertHealthy();
+    assertThat(leader.agent.supervisor().node().syncSet().orElseThrow().copies()).isEqualTo(2);
+  }
+
   @Test
-  void aStandbyIsRestartedForHigherLimitsOnlyIfItWouldStart() {
+  void aStandbyWhoseLoginsFailInChangingWaysFailsItsHealthCheck() {
+    start("off");
+    var standby = standby();
+
+    for (var second = 0; second < 9; second++) {
+      fail(standby, second % 2 == 0 ? LoginFault.DISK_FULL : LoginFault.BROKEN);
+      pass(1);
+    }
+
+    assertThat(service(standby)).isEqualTo(Service.FAILING);
+  }
+
+  @Test void aStandbyIsRestartedForHigherLimitsOnlyIfItWouldStart() {
     var _ = start("quorum");
     var faults = standby().postgres.faults;
     faults.cannotStart = true;

@@ -102,8 +102,7 @@ public final class LoginRules {
     var isSilent = logins.fault().equals(Optional.of(LoginFault.SILENT));
     var limit = isSilent ? node.dynamic().commitTimeout() : CONFIRMED_AFTER;
     return logins
-        .failedFor(limit)
-        .filter(it -> it.fault().isOutage() && limit.isPositive())
+        .outageFor(limit).filter(_ -> limit.isPositive())
         .map(it -> "new connections fail: " + it.why());
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.request;
 
+import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.health.WriteRules;
 import dev.matriarch.protocol.lifecycle.leadership.LeadershipRules;
@@ -292,6 +293,11 @@ public final class SwitchoverRules {
   private void awaitPrimary(Duration timeout) {
     var leader = newLeader();
     var self = turn.member.id();
+    var fetching =
+        turn.node().orders().fetch()
+            .flatMap(_ -> turn.reported.local().flatMap(LocalPostgres::position))
+            .map(it -> current.fetchingFrom(it, turn.now))
+            .filter(it -> !it.equals(current));
     if (leader.equals(Optional.of(self)) && !self.equals(successor)) {
       var why =
           current.elected() ? "was elected but not promoted" : "did not win the election in time";
@@ -301,9 +307,8 @@ public final class SwitchoverRules {
       var warning =
           leader.get().equals(successor) ? plan.archiveWarning() : Optional.<String>empty();
       end(done.withNote(current.loss()).withNote(warning));
-    } else if (turn.node().orders().fetch().isPresent()) {
-      turn.switchover =
-          Optional.of(current.withStepRestarted(turn.now)); // a fetch has its own limit
+    } else if (fetching.isPresent()) {
+      turn.switchover = fetching;
     } else if (hasLasted(timeout)) {
       fail("no member was promoted in time");
     } else if (leader.equals(Optional.of(successor)) && !current.elected()) {

@@ -55,12 +55,19 @@ public final class GuardianWatchRules {
         !readings.guardian().protects()
             && isLeadersPrimary(node, turn.now)
             && !delaysAdoption(node);
+    // Each operation leaves the server unobserved for a moment, which does not restart the time.
+    var isUnknown =
+        !readings.guardian().protects()
+            && node.holdsLease()
+            && !node.isPaused()
+            && node.instance(turn.now) instanceof Instance.Unobserved;
     var since =
         unguarded
             ? Optional.of(watch.unguardedSince().orElse(turn.now))
-            : Optional.<Duration>empty();
+            : watch.unguardedSince().filter(_ -> isUnknown);
     var stopping =
-        since.filter(it -> turn.hasCome(it.plus(ElectionTiming.UNGUARDED_MAX))).isPresent();
+        unguarded
+            && since.filter(it -> turn.hasCome(it.plus(ElectionTiming.UNGUARDED_MAX))).isPresent();
     if (stopping && !watch.stopping()) {
       turn.emit(
           new NodeEffect.Log(

@@ -93,12 +93,11 @@ public final class FeedRules {
             && standby.upstream().equals(Optional.of(parent))
             && standby.notStreamingFor().isZero();
     var brokenSince =
-        isFed
-            ? Optional.<Duration>empty()
-            : turn.cascade.brokenSince().or(() -> Optional.of(turn.now));
+        isFed ? turn.cascade.brokenSince().filter(_ -> node.postgres().interruption().isPresent()) : turn.cascade.brokenSince().or(() -> Optional.of(turn.now));
     // A restarted agent has not heard from the synchronous standbys yet either.
     var isNeeded = isNeeded(node) && (isFed || node.walFence().upstream().isPresent());
-    if (isNeeded || brokenSince.filter(it -> turn.hasCome(it.plus(LEAVE_AFTER))).isPresent()) {
+    var isOverdue = brokenSince.filter(it -> turn.hasCome(it.plus(LEAVE_AFTER))).isPresent();
+    if (isNeeded || (isOverdue && !isFed)) {
       var why =
           isNeeded
               ? "commits need this member as a synchronous standby"

@@ -53,8 +53,9 @@ public final class RebuildRules {
     var wait = advanced(turn, before, standbys);
     var awaited = awaited(node, standbys);
     var timeout = turn.scaled(node.dynamic().synchronous().catchUpTimeout());
-    var waits =
-        !awaited.isEmpty()
+    // An agent that keeps restarting takes its place in the queue again each time.
+    var longest = timeout.multipliedBy(node.members().addresses().size() + 1);
+    var waits = !awaited.isEmpty() && !turn.hasCome(wait.began().plus(longest))
             && !turn.hasCome(wait.progressAt().plus(CatchUpRules.stallsAfter(node)))
             && !turn.hasCome(wait.since().plus(timeout));
     var reason = waits ? Optional.of(reason(intended, awaited)) : Optional.<String>empty();
@@ -139,13 +140,13 @@ public final class RebuildRules {
         standbys.stream()
             .anyMatch(it -> it.node().compareTo(node.self()) < 0 && it.awaitsRebuild().isPresent());
     if (before.isEmpty() || isQueued) {
-      return new RebuildWait(node.timeline(), turn.now, turn.now, seen, Optional.empty());
+      var began = before.map(RebuildWait::began).orElse(turn.now);
+ return new RebuildWait(node.timeline(), began, turn.now, turn.now, seen, Optional.empty());
     }
     var wait = before.get();
     var advances = standbys.stream().anyMatch(it -> makesProgress(it, wait.seen()));
     return new RebuildWait(
-        wait.timeline(),
-        wait.since(),
+        wait.timeline(), wait.began(), wait.since(),
         advances ? turn.now : wait.progressAt(),
         seen,
         Optional.empty());

@@ -1,5 +1,8 @@
 package dev.matriarch.protocol.lifecycle.request;
 
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
+import dev.matriarch.protocol.record.StoreId;
+import dev.matriarch.protocol.record.Ballot;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.A;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.B;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
@@ -354,16 +357,34 @@ class SwitchoverRulesTest {
 
   @Test
   void aForcedFailoverDoesNotTimeOutBetweenTwoTransfersOfALongFetch() {
-    node = new DrivenNode();
-    node.lease(new LeaseView.Vacant(Optional.of(RECORD)));
-    ask(new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), Optional.of(A)), false);
-    var fetch = new ElectionOrders.Fetch(B, new Position(3, new Lsn(900)));
-    node.orders(new ElectionOrders(Optional.empty(), Optional.of(fetch), Optional.empty()));
-    node.pass(PATIENCE.plus(STOP_TIMEOUT));
-
-    node.orders(ElectionOrders.NONE);
+    fetchesRepeatedly(1);
 
     assertThat(node.answers()).isEmpty();
+  }
+
+  @Test
+  void fetchesThatBringNoWalDoNotKeepAFailoverOpen() {
+    fetchesRepeatedly(0);
+
+    assertOver(OperatorAnswer.failed(Kind.FAILOVER, "no member was promoted in time"));
+  }
+
+  private void fetchesRepeatedly(long bytesEach) {
+    node = new DrivenNode();
+    node.lease(new LeaseView.Vacant(Optional.of(RECORD)));
+    node.see(Samples.standby());
+    node.end();
+    ask(new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), Optional.of(A)), false);
+    var fence = Optional.of(new Ballot(6, A, StoreId.UNKNOWN));
+    var fetch = new ElectionOrders.Fetch(B, new Position(3, new Lsn(900)));
+    for (var round = 0; round < 6; round++) {
+      node.orders(new ElectionOrders(fence, Optional.empty(), Optional.empty()));
+      node.see(Samples.standby());
+      node.end(new Learned.Measured(new Position(3, new Lsn(9 + round * bytesEach)), true));
+      node.see(Samples.standby());
+      node.orders(new ElectionOrders(fence, Optional.of(fetch), Optional.empty()));
+      node.pass(PATIENCE);
+    }
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.server;
 
+import dev.matriarch.protocol.node.state.NodeTask;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
@@ -78,7 +79,23 @@ class GuardianWatchRulesTest {
   }
 
   @Test
-  void aPrimaryThatLosesItsGuardianIsAdoptedUnderTheLease() {
+  void anOperationDoesNotRestartTheTimeOfAnUnprotectedPrimary() {
+    node.leadsAsPrimary(Samples.record(3));
+    node.guardian =
+        new HostObservations.Guardian(
+            true, false, new HaView.GuardianDeadline.None(), Optional.empty());
+    node.take(new NodeInput.TaskAsked(node.now, NodeTask.CONFIGURE));
+    node.pass(Duration.ofMillis(1_900));
+    node.end();
+    node.pass(Duration.ofMillis(100));
+    assertThat(node.drain(NodeEffect.StopNow.class)).as("it is not observed yet").isEmpty();
+
+    node.see(Samples.primary());
+
+    assertThat(node.drain(NodeEffect.StopNow.class)).hasSize(1);
+  }
+
+  @Test void aPrimaryThatLosesItsGuardianIsAdoptedUnderTheLease() {
     node.leadsAsPrimary(Samples.record(3));
     node.guardian = HostObservations.Guardian.ABSENT;
     node.decide();

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.standby;
 
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -56,11 +57,30 @@ class DivergedReceiverTest {
     assertThat(node.state.work().busy()).contains(Operation.REWIND);
   }
 
+  /** As when the leader has removed the WAL that the standby asks for. */
+  @Test
+  void aReceiverThatStreamsOnlyForAMomentDoesNotPutOffTheComparison() {
+    var node = new DrivenNode();
+    node.members(Statuses.primary(DrivenNode.B, LEADER, Samples.TIMELINE));
+    node.lease(new LeaseView.Theirs(DrivenNode.B, Samples.record(Samples.TIMELINE)));
+
+    for (var tenths = 0; !node.state.work().is(Operation.COMPARE_WAL); tenths++) {
+      assertThat(tenths).isLessThan(35);
+      if (!node.state.work().isIdle()) {
+        node.end();
+      }
+      node.now = node.now.plusMillis(100);
+      node.see(withReceiver(Optional.of(tenths).filter(it -> it % 5 == 4)));
+    }
+  }
+
   private static Seen retrying() {
+    return withReceiver(Optional.of(2));
+  }
+
+  private static Seen withReceiver(Optional<Integer> pid) {
     var end = Optional.of(new Lsn(9));
-    var receiver =
-        new InstanceStatus.WalReceiver(
-            2,
+    var receiver = pid.map(it -> new InstanceStatus.WalReceiver(it,
             "streaming",
             Samples.TIMELINE,
             end,
@@ -68,10 +88,9 @@ class DivergedReceiverTest {
             Optional.of(LEADER),
             Optional.empty(),
             Optional.empty(),
-            Optional.empty());
-    var upstream = new InstanceStatus.UpstreamSetting("", Optional.of("a"), Optional.of(LEADER));
+            Optional.empty())); var upstream = new InstanceStatus.UpstreamSetting("", Optional.of("a"), Optional.of(LEADER));
     return Samples.up(
         new InstanceStatus.Standby(
-            Samples.TIMELINE, end, end, Optional.empty(), false, upstream, Optional.of(receiver)));
+            Samples.TIMELINE, end, end, Optional.empty(), false, upstream, receiver));
   }
 }

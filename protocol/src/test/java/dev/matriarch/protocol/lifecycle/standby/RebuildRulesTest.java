@@ -180,6 +180,15 @@ class RebuildRulesTest {
     assertThat(seconds).isBetween(lastWaits + 1, lastWaits + 1 + STALL_SECONDS);
   }
 
+  /** The agent of the first member keeps restarting, and each time begins its own wait anew. */
+  @Test
+  void aMemberThatWaitsAgainAndAgainDelaysTheSecondOnlyForSoLong() {
+    var first = new NodeId("0");
+
+    assertThat(secondsUntilRewind(it -> it % 3 == 2 ? Statuses.of(first) : waiting(first)))
+        .isEqualTo(3 * TIMEOUT_SECONDS);
+  }
+
   /** {@code other} gives the status of a third member for each second. */
   private long secondsUntilRewind(IntFunction<MemberStatus> other) {
     diverge(Rejoin.REWIND, record(A, B, C), other.apply(0));

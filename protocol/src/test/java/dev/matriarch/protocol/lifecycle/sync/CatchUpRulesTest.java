@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle.sync;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.A;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.B;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
@@ -54,8 +56,21 @@ class CatchUpRulesTest {
     assertThat(secondsUntilAlone(_ -> replaying(B, 0).streaming(), catchup)).isEqualTo(15);
   }
 
-  @Test
-  void theWaitEndsWhenReplayStalls() {
+  /** As in a crash loop. */
+  @ParameterizedTest
+  @CsvSource({"0, 15", "9, 60"})
+  void onlyAConnectionThatConfirmsTheMissedWalRestartsTheTimeout(long confirmed, int seconds) {
+    var connected =
+        new SyncView.Standby(MEMBER, true, true, new Lsn(confirmed), Optional.empty(), Tags.NONE);
+
+    assertThat(
+            secondsUntilAloneWith(
+                second -> replaying(B, second),
+                second -> second % 4 == 3 ? List.of(connected) : List.of()))
+        .isEqualTo(seconds);
+  }
+
+  @Test void theWaitEndsWhenReplayStalls() {
     assertThat(secondsUntilAlone(second -> replaying(B, Math.min(second, 4)))).isEqualTo(7);
   }
 
@@ -102,12 +117,18 @@ class CatchUpRulesTest {
   }
 
   private int secondsUntilAlone(IntFunction<StatusBuilder> status, SyncView.Standby... senders) {
+    return secondsUntilAloneWith(status, _ -> List.of(senders));
+  }
+
+  /** Gives up after 60 s. */
+  private int secondsUntilAloneWith(
+      IntFunction<StatusBuilder> status, IntFunction<List<SyncView.Standby>> senders) {
     var names = StandbyNames.of(new SyncSetting.Members(BOTH, false), A);
-    node.sync =
-        new HostObservations.Sync(
-            new SyncState(List.of(names), names, Optional.empty()), true, true, List.of(senders));
+    var state = new SyncState(List.of(names), names, Optional.empty());
+    node.sync = new HostObservations.Sync(state, true, true, senders.apply(0));
     node.leadsAsPrimary(Samples.quorumRecord(A, BOTH));
     for (var second = 0; second < 60; second++) {
+      node.sync = new HostObservations.Sync(state, true, true, senders.apply(second));
       node.members(status.apply(second).build());
       node.take(new NodeInput.SyncWorkEnded(node.now, false));
       for (var commit : node.drain(NodeEffect.TryCommit.class)) {
@@ -121,6 +142,6 @@ class CatchUpRulesTest {
       }
       node.now = node.now.plusSeconds(1);
     }
-    throw new AssertionError("the leader never commits alone");
+    return 60;
   }
 }

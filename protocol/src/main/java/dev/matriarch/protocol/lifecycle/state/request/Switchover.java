@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.state.request;
 
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import java.time.Duration;
@@ -11,13 +12,14 @@ import java.util.Optional;
  *
  * @param index of the current step in the plan
  * @param since when the current step began
+ * @param fetched where the local WAL ended when a fetch last restarted that time
  * @param elected the successor has held the lease, though perhaps not been promoted
  * @param loss for the operator, the WAL that a forced failover has left behind
  */
 public record Switchover(
-    Plan plan, int index, Duration since, boolean elected, Optional<String> loss) {
+    Plan plan, int index, Duration since, Optional<Position> fetched, boolean elected, Optional<String> loss) {
   public Switchover(Plan plan, Duration now) {
-    this(plan, 0, now, false, Optional.empty());
+    this(plan, 0, now, Optional.empty(), false, Optional.empty());
   }
 
   /**
@@ -43,14 +45,17 @@ public record Switchover(
   }
 
   public Switchover next(Duration now) {
-    return new Switchover(plan, index + 1, now, elected, loss);
+    return new Switchover(plan, index + 1, now, fetched, elected, loss);
   }
 
-  public Switchover withStepRestarted(Duration now) {
-    return new Switchover(plan, index, now, elected, loss);
+  /** Only more WAL restarts the step's time: a fetch that fails is ordered again without end. */
+  public Switchover fetchingFrom(Position end, Duration now) {
+    return fetched.filter(it -> it.compareTo(end) >= 0).isPresent()
+        ? this
+        : new Switchover(plan, index, now, Optional.of(end), elected, loss);
   }
 
   public Switchover withSuccessorElected(Optional<String> lost) {
-    return new Switchover(plan, index, since, true, lost);
+    return new Switchover(plan, index, since, fetched, true, lost);
   }
 }

@@ -10,12 +10,13 @@ import java.util.Optional;
  *
  * @param since the first of the answers that were like the {@code last}
  * @param at the time of the {@code last}
+ * @param rejectedSince the first of the errors, of whatever kind, that no client gets past
  * @param usedAt when an application last began a statement
  */
-public record Logins(Optional<LoginAnswer> last, Duration since, Duration at, Duration usedAt) {
+public record Logins(Optional<LoginAnswer> last, Duration since, Duration at, Optional<Duration> rejectedSince, Duration usedAt) {
 
   public static final Logins NONE =
-      new Logins(Optional.empty(), Duration.ZERO, Duration.ZERO, Duration.ZERO);
+      new Logins(Optional.empty(), Duration.ZERO, Duration.ZERO, Optional.empty(), Duration.ZERO);
 
   /** The next attempt has ended by then. */
   public static final Duration ANSWER_HOLDS = Duration.ofSeconds(20);
@@ -26,7 +27,9 @@ public record Logins(Optional<LoginAnswer> last, Duration since, Duration at, Du
         answer instanceof LoginAnswer.Accepted accepted
             ? accepted.lastQuery().map(now::minus).filter(it -> it.compareTo(usedAt) > 0)
             : Optional.<Duration>empty();
-    return new Logins(Optional.of(answer), isSame ? since : now, now, used.orElse(usedAt));
+    var rejected =
+        fault(answer).filter(it -> it.isOutage() && it.isAnswer()).map(_ -> rejectedSince.orElse(now));
+    return new Logins(Optional.of(answer), isSame ? since : now, now, rejected, used.orElse(usedAt));
   }
 
   public Optional<LoginAnswer.Accepted> accepted() {
@@ -37,6 +40,12 @@ public record Logins(Optional<LoginAnswer> last, Duration since, Duration at, Du
   public Optional<LoginAnswer.Failed> failedFor(Duration time) {
     return last.filter(_ -> at.minus(since).compareTo(time) >= 0)
         .map(it -> it instanceof LoginAnswer.Failed failed ? failed : null);
+  }
+
+  /** As {@link #failedFor}, but errors may alternate, as they do on a full disk. */
+  public Optional<LoginAnswer.Failed> outageFor(Duration time) {
+    return failedFor(Duration.ZERO)
+        .filter(it -> it.fault().isOutage() && at.minus(rejectedSince.orElse(since)).compareTo(time) >= 0);
   }
 
   public Optional<LoginFault> fault() {

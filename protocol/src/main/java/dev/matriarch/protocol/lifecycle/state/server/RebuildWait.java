@@ -12,14 +12,14 @@ import java.util.Optional;
  * remembered after its end, so that the next attempt at the same repair does not wait anew.
  *
  * @param timeline the leader's timeline; the wait starts over under another leader
+ * @param began when the wait began, perhaps behind other members
  * @param since when {@code synchronous_catchup_timeout} began to run
  * @param progressAt when another standby last made progress
  * @param seen the positions that the other standbys last reported
  * @param reason for operators; present only if the last decision was to wait
  */
 public record RebuildWait(
-    int timeline,
-    Duration since,
+    int timeline, Duration began, Duration since,
     Duration progressAt,
     Map<NodeId, Progress> seen,
     Optional<String> reason) {
@@ -29,6 +29,6 @@ public record RebuildWait(
   }
 
   public RebuildWait because(Optional<String> why) {
-    return new RebuildWait(timeline, since, progressAt, seen, why);
+    return new RebuildWait(timeline, began, since, progressAt, seen, why);
   }
 }

@@ -31,7 +31,7 @@ public record SeenPostgres(
     Optional<Duration> primarySince,
     Optional<Duration> silentSince,
     Optional<Duration> shuttingDownSince,
-    Optional<Duration> notStreamingSince,
+    Optional<Interruption> interruption,
     KnownData data,
     long generation,
     Optional<String> ahead,
@@ -79,6 +79,11 @@ public record SeenPostgres(
     return observed.flatMap(Observation::postmaster);
   }
 
+  /** Empty while a receiver streams, even if only for a moment. */
+  public Optional<Duration> notStreamingSince() {
+    return interruption.filter(it -> it.receiver().isEmpty()).map(Interruption::since);
+  }
+
   public boolean wasPrimary() {
     return primarySince.isPresent();
   }
@@ -111,6 +116,7 @@ public record SeenPostgres(
     var role = observation.status().map(InstanceStatus::role);
     var silent = observation.seen() instanceof Observation.Seen.Unresponsive;
     var standby = role.filter(InstanceStatus.Standby.class::isInstance).isPresent();
+    var receiver = Optional.of(role.map(SeenPostgres::receiver).orElse(0)).filter(_ -> streaming);
     return new SeenPostgres(
         Optional.of(observation),
         shutDown,
@@ -122,11 +128,18 @@ public record SeenPostgres(
         role.isEmpty() ? primarySince : since(primarySince, !standby, now),
         since(silentSince, silent, now),
         since(shuttingDownSince, observation.shuttingDown() && idle, now),
-        silent ? notStreamingSince : since(notStreamingSince, standby && !streaming, now),
+        silent ? interruption : Interruption.after(interruption, receiver, now).filter(_ -> standby),
         data.after(shutDown.orElse(observation.seen())),
         observation.generation(),
         observation.ahead(),
         observation.kept());
+  }
+
+  /** 0 without one, as on a delayed replica that counts as streaming. */
+  private static int receiver(InstanceStatus.Role role) {
+    return role instanceof InstanceStatus.Standby standby
+        ? standby.walReceiver().map(InstanceStatus.WalReceiver::pid).orElse(0)
+        : 0;
   }
 
   private static Optional<Duration> since(Optional<Duration> before, boolean holds, Duration now) {

@@ -3,11 +3,13 @@ package dev.matriarch.postgres.data;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.file.ArchiveQueue;
 import dev.matriarch.postgres.file.OwnedFile;
 import dev.matriarch.postgres.file.TimelineNumbers;
 import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.postgres.os.StallDetector;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.postgres.process.IdleReplay;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
@@ -15,8 +17,10 @@ import dev.matriarch.postgres.sql.MemberSlots;
 import dev.matriarch.postgres.wal.WalFiles;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.model.WalName;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -142,6 +146,7 @@ public record Promote(
       if (numbers.reserve(newest, wanted) instanceof Outcome.Failed(var reason)) {
         return new Result.NotPromoted(reason);
       }
+      skipPartialSegment();
       // This is what pg_ctl promote does.
       OwnedFile.replace(numbers.dataDir().resolve("promote"), new byte[0], numbers.dataDir());
       postmaster.get().signal(PosixCalls.SIGUSR1);
@@ -154,6 +159,22 @@ public record Promote(
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return new Result.Pending("cancelled");
+    }
+  }
+
+  /**
+   * With {@code summarize_wal}, PostgreSQL queues the old timeline's partial segment only once it
+   * is summarized (xlog.c, CleanupAfterArchiveRecovery). A standby without connections has no
+   * summarizer, and would exit after a minute. The new timeline's first segment has the same WAL.
+   */
+  private void skipPartialSegment() throws IOException {
+    var dataDir = numbers.dataDir();
+    var control = ControlFile.read(dataDir);
+    if (control.isPresent() && Files.isDirectory(dataDir.resolve("pg_wal/summaries"))) {
+      var end = new WalFiles(dataDir).end(required.map(Required::end)).position();
+      new ArchiveQueue(dataDir)
+          .markArchived(
+              WalName.segment(end.timeline(), end.lsn().bytes(), control.get().walSegmentBytes()));
     }
   }
 

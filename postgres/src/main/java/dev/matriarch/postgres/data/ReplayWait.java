@@ -124,7 +124,7 @@ record ReplayWait(Path dataDir, Connection connection, Duration standstill) {
     RunningPostmaster.find(dataDir)
         .ifPresent(it -> {
           ServerProcesses.wakeReplay(it.process());
-          ServerProcesses.endSlotSync(it.process());
+          ServerProcesses.releasePromotion(it.process());
         });
   }
 

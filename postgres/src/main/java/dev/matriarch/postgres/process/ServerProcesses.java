@@ -44,6 +44,9 @@ public final class ServerProcesses {
   private static final Pattern SLOT_SYNC =
       Pattern.compile("postgres: (.*: )?slotsync worker[ \\x00]*");
 
+  private static final Pattern SUMMARIZER =
+      Pattern.compile("postgres: (.*: )?walsummarizer[ \\x00]*");
+
   /** The processes that a shutdown ends last, after all sessions have exited. */
   private static final Pattern LAST =
       Pattern.compile(
@@ -107,13 +110,19 @@ public final class ServerProcesses {
   }
 
   /**
-   * Ends the worker that synchronizes logical slots. A promotion waits for it, and in some versions
-   * it keeps waiting for a primary that no longer answers.
+   * Signals the processes that a promotion waits for. The worker that synchronizes logical slots is
+   * ended: in some versions it keeps waiting for a primary that no longer answers. The WAL
+   * summarizer is woken: it sleeps for up to 30 s (walsummarizer.c, summarizer_wait_for_wal).
    */
-  public static void endSlotSync(ProcessId postmaster) {
-    eachChild(postmaster)
-        .filter(it -> isTitled(it, SLOT_SYNC))
-        .forEach(it -> it.signal(PosixCalls.SIGTERM));
+  public static void releasePromotion(ProcessId postmaster) {
+    for (var child : children(postmaster)) {
+      var title = child.commandLine().orElse("");
+      if (SLOT_SYNC.matcher(title).matches()) {
+        child.signal(PosixCalls.SIGTERM);
+      } else if (SUMMARIZER.matcher(title).matches()) {
+        child.signal(PosixCalls.SIGUSR1);
+      }
+    }
   }
 
   /** The postmaster's children that any shutdown but a smart one ends first, by SIGTERM. */

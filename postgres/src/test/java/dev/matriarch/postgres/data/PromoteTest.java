@@ -3,6 +3,7 @@ package dev.matriarch.postgres.data;
 import static dev.matriarch.postgres.PgFixture.awaitStreaming;
 import static dev.matriarch.postgres.PgFixture.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.config.file.FileOwner;
 import dev.matriarch.postgres.PgFixture;
@@ -224,6 +225,59 @@ class PromoteTest {
       assertThat(reader.isValid(0)).isFalse();
       assertThat(idle.isValid(0)).isTrue();
     }
+  }
+
+  /**
+   * A server that archives ends its recovery only when its WAL is summarized. The summarizer's
+   * sleep doubles each time that it wakes and finds nothing, up to 30 s.
+   */
+  @Test
+  void promotionDoesNotWaitForASleepingWalSummarizer() throws Exception {
+    summarizeAndArchive();
+    restart(b);
+    a.execute("CREATE TABLE t ()");
+    var end = a.query("SELECT pg_current_wal_flush_lsn()");
+    var state = " FROM pg_get_wal_summarizer_state()";
+    eventually(() -> b.query("SELECT pending_lsn >= '" + end + "'" + state).equals("t"));
+    a.kill();
+    var pid = Integer.parseInt(b.query("SELECT summarizer_pid" + state));
+    var summarizer = ProcessId.of(pid).orElseThrow();
+    for (var n = 0; n < 10; n++) {
+      var sleep = summarizer.sleep();
+      summarizer.signal(PosixCalls.SIGUSR1);
+      eventually(() -> summarizer.sleep().filter(it -> !sleep.equals(Optional.of(it))).isPresent());
+    }
+
+    try (var connection = b.connect()) {
+      assertThat(new Promote(b.numbers(), new TreeSet<>()).run(connection, 1, 2, LONG))
+          .isInstanceOf(Promote.Result.Promoted.class);
+    }
+  }
+
+  @Test
+  void aStandbyWithoutConnectionsIsPromotedAlthoughItHasNoWalSummarizer() throws Exception {
+    summarizeAndArchive();
+    a.execute("CREATE TABLE t AS SELECT 1 AS n");
+    var end = replication(a).identifySystem().position();
+    eventually(() -> replication(b).identifySystem().position().compareTo(end) >= 0);
+    b.configure("hot_standby = off", "primary_conninfo = ''");
+    restart(b);
+    var conf = new PgConf(ConfLocation.of(b.settings()), TestPrograms.BINARIES.version());
+
+    assertThat(
+            new Promote(b.numbers(), new TreeSet<>(), Optional.of(new Promote.Required(end, conf)))
+                .runWithoutSession(PgConnection.to(b.endpoint(), PgFixture.SUPERUSER), 1, 2, LONG))
+        .isInstanceOf(Promote.Result.Promoted.class);
+
+    b.execute("INSERT INTO t VALUES (2); CHECKPOINT");
+    var summarized = "SELECT summarized_tli FROM pg_get_wal_summarizer_state()";
+    eventually(() -> b.query(summarized).equals("2"));
+    assertThat(b.query("SELECT sum(n) FROM t")).isEqualTo("3");
+  }
+
+  private void summarizeAndArchive() throws Exception {
+    assumeTrue(Integer.parseInt(b.query("SHOW server_version_num")) >= 170_000);
+    b.configure("summarize_wal = on", "archive_mode = on", "archive_command = 'true'");
   }
 
   /** A slow archive simulates a large amount of WAL. Large records are not read ahead. */

@@ -255,7 +255,8 @@ class ConnectionFaultsTest {
     assertThat(service(standby)).isEqualTo(Service.FAILING);
   }
 
-  @Test void aStandbyIsRestartedForHigherLimitsOnlyIfItWouldStart() {
+  @Test
+  void aStandbyIsRestartedForHigherLimitsOnlyIfItWouldStart() {
     var _ = start("quorum");
     var faults = standby().postgres.faults;
     faults.cannotStart = true;

@@ -102,7 +102,8 @@ public final class LoginRules {
     var isSilent = logins.fault().equals(Optional.of(LoginFault.SILENT));
     var limit = isSilent ? node.dynamic().commitTimeout() : CONFIRMED_AFTER;
     return logins
-        .outageFor(limit).filter(_ -> limit.isPositive())
+        .outageFor(limit)
+        .filter(_ -> limit.isPositive())
         .map(it -> "new connections fail: " + it.why());
   }
 

@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.lifecycle.request;
 
-import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.health.WriteRules;
 import dev.matriarch.protocol.lifecycle.leadership.LeadershipRules;
 import dev.matriarch.protocol.lifecycle.report.DutyRules;
@@ -294,7 +294,9 @@ public final class SwitchoverRules {
     var leader = newLeader();
     var self = turn.member.id();
     var fetching =
-        turn.node().orders().fetch()
+        turn.node()
+            .orders()
+            .fetch()
             .flatMap(_ -> turn.reported.local().flatMap(LocalPostgres::position))
             .map(it -> current.fetchingFrom(it, turn.now))
             .filter(it -> !it.equals(current));

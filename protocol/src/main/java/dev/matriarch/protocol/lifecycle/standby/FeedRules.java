@@ -93,7 +93,9 @@ public final class FeedRules {
             && standby.upstream().equals(Optional.of(parent))
             && standby.notStreamingFor().isZero();
     var brokenSince =
-        isFed ? turn.cascade.brokenSince().filter(_ -> node.postgres().interruption().isPresent()) : turn.cascade.brokenSince().or(() -> Optional.of(turn.now));
+        isFed
+            ? turn.cascade.brokenSince().filter(_ -> node.postgres().interruption().isPresent())
+            : turn.cascade.brokenSince().or(() -> Optional.of(turn.now));
     // A restarted agent has not heard from the synchronous standbys yet either.
     var isNeeded = isNeeded(node) && (isFed || node.walFence().upstream().isPresent());
     var isOverdue = brokenSince.filter(it -> turn.hasCome(it.plus(LEAVE_AFTER))).isPresent();

@@ -55,7 +55,9 @@ public final class RebuildRules {
     var timeout = turn.scaled(node.dynamic().synchronous().catchUpTimeout());
     // An agent that keeps restarting takes its place in the queue again each time.
     var longest = timeout.multipliedBy(node.members().addresses().size() + 1);
-    var waits = !awaited.isEmpty() && !turn.hasCome(wait.began().plus(longest))
+    var waits =
+        !awaited.isEmpty()
+            && !turn.hasCome(wait.began().plus(longest))
             && !turn.hasCome(wait.progressAt().plus(CatchUpRules.stallsAfter(node)))
             && !turn.hasCome(wait.since().plus(timeout));
     var reason = waits ? Optional.of(reason(intended, awaited)) : Optional.<String>empty();
@@ -141,12 +143,14 @@ public final class RebuildRules {
             .anyMatch(it -> it.node().compareTo(node.self()) < 0 && it.awaitsRebuild().isPresent());
     if (before.isEmpty() || isQueued) {
       var began = before.map(RebuildWait::began).orElse(turn.now);
- return new RebuildWait(node.timeline(), began, turn.now, turn.now, seen, Optional.empty());
+      return new RebuildWait(node.timeline(), began, turn.now, turn.now, seen, Optional.empty());
     }
     var wait = before.get();
     var advances = standbys.stream().anyMatch(it -> makesProgress(it, wait.seen()));
     return new RebuildWait(
-        wait.timeline(), wait.began(), wait.since(),
+        wait.timeline(),
+        wait.began(),
+        wait.since(),
         advances ? turn.now : wait.progressAt(),
         seen,
         Optional.empty());

@@ -1,8 +1,5 @@
 package dev.matriarch.protocol.lifecycle.request;
 
-import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
-import dev.matriarch.protocol.record.StoreId;
-import dev.matriarch.protocol.record.Ballot;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.A;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.B;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
@@ -18,6 +15,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverStep;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
@@ -32,8 +30,10 @@ import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.failover.EarlyFollowers;

@@ -1,6 +1,5 @@
 package dev.matriarch.protocol.lifecycle.server;
 
-import dev.matriarch.protocol.node.state.NodeTask;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
@@ -13,6 +12,7 @@ import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.VoterSet;
 import java.time.Duration;
@@ -95,7 +95,8 @@ class GuardianWatchRulesTest {
     assertThat(node.drain(NodeEffect.StopNow.class)).hasSize(1);
   }
 
-  @Test void aPrimaryThatLosesItsGuardianIsAdoptedUnderTheLease() {
+  @Test
+  void aPrimaryThatLosesItsGuardianIsAdoptedUnderTheLease() {
     node.leadsAsPrimary(Samples.record(3));
     node.guardian = HostObservations.Guardian.ABSENT;
     node.decide();

@@ -1,6 +1,5 @@
 package dev.matriarch.protocol.lifecycle.standby;
 
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -16,6 +15,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -80,15 +80,19 @@ class DivergedReceiverTest {
 
   private static Seen withReceiver(Optional<Integer> pid) {
     var end = Optional.of(new Lsn(9));
-    var receiver = pid.map(it -> new InstanceStatus.WalReceiver(it,
-            "streaming",
-            Samples.TIMELINE,
-            end,
-            end,
-            Optional.of(LEADER),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty())); var upstream = new InstanceStatus.UpstreamSetting("", Optional.of("a"), Optional.of(LEADER));
+    var receiver =
+        pid.map(it ->
+            new InstanceStatus.WalReceiver(
+                it,
+                "streaming",
+                Samples.TIMELINE,
+                end,
+                end,
+                Optional.of(LEADER),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()));
+    var upstream = new InstanceStatus.UpstreamSetting("", Optional.of("a"), Optional.of(LEADER));
     return Samples.up(
         new InstanceStatus.Standby(
             Samples.TIMELINE, end, end, Optional.empty(), false, upstream, receiver));

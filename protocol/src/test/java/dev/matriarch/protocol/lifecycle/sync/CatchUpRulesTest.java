@@ -1,7 +1,5 @@
 package dev.matriarch.protocol.lifecycle.sync;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.A;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.B;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
@@ -31,6 +29,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** For how long the leader a waits before it gives up b, its only synchronous standby. */
 class CatchUpRulesTest {
@@ -70,7 +70,8 @@ class CatchUpRulesTest {
         .isEqualTo(seconds);
   }
 
-  @Test void theWaitEndsWhenReplayStalls() {
+  @Test
+  void theWaitEndsWhenReplayStalls() {
     assertThat(secondsUntilAlone(second -> replaying(B, Math.min(second, 4)))).isEqualTo(7);
   }
 

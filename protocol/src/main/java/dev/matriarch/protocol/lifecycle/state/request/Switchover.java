@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.request;
 
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +17,12 @@ import java.util.Optional;
  * @param loss for the operator, the WAL that a forced failover has left behind
  */
 public record Switchover(
-    Plan plan, int index, Duration since, Optional<Position> fetched, boolean elected, Optional<String> loss) {
+    Plan plan,
+    int index,
+    Duration since,
+    Optional<Position> fetched,
+    boolean elected,
+    Optional<String> loss) {
   public Switchover(Plan plan, Duration now) {
     this(plan, 0, now, Optional.empty(), false, Optional.empty());
   }

@@ -20,6 +20,4 @@ public record Interruption(Duration since, Optional<Integer> receiver) {
             .filter(it -> !it.receiver().equals(streaming))
             .map(it -> new Interruption(it.since(), streaming));
   }
-
-  
 }

@@ -13,7 +13,12 @@ import java.util.Optional;
  * @param rejectedSince the first of the errors, of whatever kind, that no client gets past
  * @param usedAt when an application last began a statement
  */
-public record Logins(Optional<LoginAnswer> last, Duration since, Duration at, Optional<Duration> rejectedSince, Duration usedAt) {
+public record Logins(
+    Optional<LoginAnswer> last,
+    Duration since,
+    Duration at,
+    Optional<Duration> rejectedSince,
+    Duration usedAt) {
 
   public static final Logins NONE =
       new Logins(Optional.empty(), Duration.ZERO, Duration.ZERO, Optional.empty(), Duration.ZERO);
@@ -28,8 +33,11 @@ public record Logins(Optional<LoginAnswer> last, Duration since, Duration at, Op
             ? accepted.lastQuery().map(now::minus).filter(it -> it.compareTo(usedAt) > 0)
             : Optional.<Duration>empty();
     var rejected =
-        fault(answer).filter(it -> it.isOutage() && it.isAnswer()).map(_ -> rejectedSince.orElse(now));
-    return new Logins(Optional.of(answer), isSame ? since : now, now, rejected, used.orElse(usedAt));
+        fault(answer)
+            .filter(it -> it.isOutage() && it.isAnswer())
+            .map(_ -> rejectedSince.orElse(now));
+    return new Logins(
+        Optional.of(answer), isSame ? since : now, now, rejected, used.orElse(usedAt));
   }
 
   public Optional<LoginAnswer.Accepted> accepted() {
@@ -45,7 +53,8 @@ public record Logins(Optional<LoginAnswer> last, Duration since, Duration at, Op
   /** As {@link #failedFor}, but errors may alternate, as they do on a full disk. */
   public Optional<LoginAnswer.Failed> outageFor(Duration time) {
     return failedFor(Duration.ZERO)
-        .filter(it -> it.fault().isOutage() && at.minus(rejectedSince.orElse(since)).compareTo(time) >= 0);
+        .filter(it ->
+            it.fault().isOutage() && at.minus(rejectedSince.orElse(since)).compareTo(time) >= 0);
   }
 
   public Optional<LoginFault> fault() {

@@ -19,7 +19,9 @@ import java.util.Optional;
  * @param reason for operators; present only if the last decision was to wait
  */
 public record RebuildWait(
-    int timeline, Duration began, Duration since,
+    int timeline,
+    Duration began,
+    Duration since,
     Duration progressAt,
     Map<NodeId, Progress> seen,
     Optional<String> reason) {

@@ -128,7 +128,9 @@ public record SeenPostgres(
         role.isEmpty() ? primarySince : since(primarySince, !standby, now),
         since(silentSince, silent, now),
         since(shuttingDownSince, observation.shuttingDown() && idle, now),
-        silent ? interruption : Interruption.after(interruption, receiver, now).filter(_ -> standby),
+        silent
+            ? interruption
+            : Interruption.after(interruption, receiver, now).filter(_ -> standby),
         data.after(shutDown.orElse(observation.seen())),
         observation.generation(),
         observation.ahead(),

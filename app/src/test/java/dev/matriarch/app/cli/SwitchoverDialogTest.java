@@ -86,6 +86,26 @@ final class SwitchoverDialogTest {
   }
 
   @Test
+  void aSiteIsSentOrLimitsThePrompt() throws IOException {
+    var cluster =
+        Golden.read("cluster-unpaused.json")
+            .replaceFirst("(\"name\" ?: ?\"db2\",)", "$1 \"site\": \"dc2\",");
+    agent.after("/switchover", Map.of("/cluster", cluster));
+    run("switchover", "--force");
+
+    assertThat(run("switchover", "--site", "dc2", "--force").status()).isZero();
+    assertThat(run("switchover", "--site", "dc3", "--force").err()).contains("in site dc3");
+    assertThat(run("switchover", "--site", "dc2", "--candidate", "db2").err())
+        .contains("mutually exclusive");
+    answers("db3");
+    assertThat(run("failover", "--site", "dc2").err()).contains("db3 does not exist in site dc2");
+    assertThat(agent.posted())
+        .hasSize(2)
+        .last()
+        .isEqualTo("/switchover {\"leader\":\"db1\",\"site\":\"dc2\"}");
+  }
+
+  @Test
   void aLeaderWithPatroniOrAnOlderAgentIsNotChecked() {
     agent.after("/switchover", Map.of("/check-switchover", "501 Unsupported method"));
     run("switchover", "--force");

@@ -49,7 +49,7 @@ final class RestTarget implements Target {
          "id": "00000000000000a1", "others": ["b"], "ignore_unreachable": true}\
         """,
         """
-        {"leader": "a", "candidate": "b", "member": "c", "scheduled_at": "%s", "force": true}\
+        {"leader": "a", "candidate": "b", "member": "c", "scheduled_at": "%s", "site": "d"}\
         """
             .formatted(later),
         """

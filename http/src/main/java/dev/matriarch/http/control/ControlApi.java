@@ -31,6 +31,7 @@ import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -56,10 +57,35 @@ public final class ControlApi {
   /**
    * @param name the method and the path
    * @param isPoll recognizes a body that only asks for progress
+   * @param knows recognizes the name of a field that the body may have
    */
-  private record Route(String name, boolean isChange, Handler handler, Predicate<JsonNode> isPoll) {
+  private record Route(
+      String name,
+      boolean isChange,
+      Handler handler,
+      Predicate<JsonNode> isPoll,
+      Predicate<String> knows) {
     Route polledBy(String key, String value) {
-      return new Route(name, isChange, handler, it -> it.path(key).asText().equals(value));
+      return new Route(name, isChange, handler, it -> it.path(key).asText().equals(value), knows);
+    }
+
+    Route with(String... fields) {
+      return new Route(name, isChange, handler, isPoll, knows.or(Set.of(fields)::contains));
+    }
+
+    Route withAnyField() {
+      return new Route(name, isChange, handler, isPoll, _ -> true);
+    }
+
+    /** A field that is ignored would make the request do something else than was asked for. */
+    Optional<String> refusal(String body) {
+      return RequestJson.read(body) instanceof RequestJson.Read(var json)
+          ? json.propertyStream()
+              .map(Map.Entry::getKey)
+              .filter(knows.negate())
+              .findFirst()
+              .map(it -> "%s does not accept the field '%s'".formatted(name, it))
+          : Optional.empty();
     }
   }
 
@@ -68,37 +94,68 @@ public final class ControlApi {
 
   public ControlApi(AgentAccess sources) {
     this.sources = sources;
-    var withEtcd =
-        sources.store().map(etcd -> inquiry("POST " + FAILSAFE, body(_ -> failsafe(etcd))));
     routes =
-        Stream.concat(routes(), withEtcd.stream())
+        Stream.concat(routes(), sources.store().stream().flatMap(this::peerRoutes))
             .collect(Collectors.toUnmodifiableMap(Route::name, it -> it));
   }
 
-  private Stream<Route> routes() {
+  /** The calls between the members of a cluster that uses etcd. */
+  private Stream<Route> peerRoutes(FailsafeEndpoint etcd) {
     return Stream.of(
-        change("POST /switchover", body(it -> order(Kind.SWITCHOVER, it))),
+        // Its fields are not used, and a refusal would stop the leader's primary.
+        inquiry("POST " + FAILSAFE, body(_ -> failsafe(etcd))).withAnyField(),
+        // Patroni announces a promotion, which the watch on etcd has already reported.
+        inquiry("POST /wakeup", (_, _) -> now(Answer.text(200, "OK"))));
+  }
+
+  private Stream<Route> routes() {
+    String[] ofOrder = {"leader", "candidate", "member", "site", "scheduled_at", "no_fetch"};
+    return Stream.of(
+        change("POST /switchover", body(it -> order(Kind.SWITCHOVER, it))).with(ofOrder),
         change("DELETE /switchover", (_, _) -> cancel(new SwitchoverSchedule(Optional.empty()))),
-        change("POST /failover", body(it -> order(Kind.FAILOVER, it))),
-        change("PATCH " + CONFIG, configure(false)),
-        change("PUT " + CONFIG, configure(true)),
-        change("POST /restart", optionalBody(this::restart)),
+        change("POST /failover", body(it -> order(Kind.FAILOVER, it))).with(ofOrder),
+        change("PATCH " + CONFIG, configure(false)).withAnyField(),
+        change("PUT " + CONFIG, configure(true)).withAnyField(),
+        change("POST /restart", optionalBody(this::restart))
+            .with("schedule", "role", "postgres_version", "timeout", "restart_pending"),
         change("DELETE /restart", (_, _) -> cancel(new RestartSchedule(Optional.empty()))),
         change("POST /restart-agent", (_, _) -> restartAgent()),
-        change("POST /reinitialize", optionalBody(this::reinitialize)),
+        change("POST /reinitialize", optionalBody(this::reinitialize))
+            .with("force", "details", "delta", "from_leader"),
         change("POST /reload", (_, _) -> reload()),
-        change("POST /backup", optionalBody(it -> BackupApi.answer(it, sources, this::ask))),
+        change("POST /backup", optionalBody(it -> BackupApi.answer(it, sources, this::ask)))
+            .with("type", "repo", "if_leader", "stanza_upgrade", "abandon_backups"),
         change("POST /test-backup", (_, _) -> testBackup()),
-        change("POST /accept-data", body(this::acceptData)),
-        change("POST /restore", request(RestoreBody::read)).polledBy("step", "status"),
-        change("POST /dump", request(DumpBody::read)).polledBy("step", "status"),
-        change("POST /upgrade", request(UpgradeBody::read)).polledBy("step", "status"),
-        change("POST /remove", body(this::remove)),
-        change("POST " + MEMBERS, request(MemberBody::read)),
+        change("POST /accept-data", body(this::acceptData))
+            .with(
+                "step", "directory", "ignore_unreachable", "major", "fingerprint", "id", "others"),
+        change("POST /restore", request(RestoreBody::read))
+            .with(
+                "step",
+                "to",
+                "confirm",
+                "ignore_unreachable",
+                "stop_at_hole",
+                "allow_damaged",
+                "directory",
+                "directories")
+            .polledBy("step", "status"),
+        change("POST /dump", request(DumpBody::read))
+            .with("step", "to", "stop_at_hole", "allow_damaged", "database", "tables")
+            .polledBy("step", "status"),
+        change("POST /upgrade", request(UpgradeBody::read))
+            .with(
+                "step", "to", "keep", "confirm", "lose_logical", "max_outage", "id", "directories")
+            .polledBy("step", "status"),
+        change("POST /remove", body(this::remove)).with("member"),
+        change("POST " + MEMBERS, request(MemberBody::read))
+            .with("action", "member", "address", "dry_run"),
         change("POST " + CERTIFICATES, body(sources.certificateRequests()))
+            .with("action", "member", "operator", "certificates")
             .polledBy("action", "list"),
-        change("POST /rotate-password", (_, body) -> rotatePassword(body)),
-        change("POST /leave-store", optionalBody(this::leaveEtcd)),
+        change("POST /rotate-password", (_, body) -> rotatePassword(body))
+            .with("accounts", "password"),
+        change("POST /leave-store", optionalBody(this::leaveEtcd)).with("progress"),
         // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
         inquiry("POST /doctor", (_, _) -> sources.doctor().get()),
         inquiry(
@@ -108,15 +165,15 @@ public final class ControlApi {
         inquiry(
             "POST /check-archive", (_, _) -> ask(BackupInspection.ARCHIVE_END, ControlApi::json)),
         inquiry("POST /list-backups", (_, _) -> ask(BackupInspection.LIST, ControlApi::json)),
-        inquiry("POST /list-drops", optionalBody(it -> listDrops(it.path("from")))));
+        inquiry("POST /list-drops", optionalBody(it -> listDrops(it.path("from")))).with("from"));
   }
 
   private static Route change(String name, Handler handler) {
-    return new Route(name, true, handler, _ -> false);
+    return new Route(name, true, handler, _ -> false, "reason"::equals);
   }
 
   private static Route inquiry(String name, Handler handler) {
-    return new Route(name, false, handler, _ -> false);
+    return new Route(name, false, handler, _ -> false, "reason"::equals);
   }
 
   private static Handler body(Function<JsonNode, CompletionStage<Answer>> then) {
@@ -171,7 +228,11 @@ public final class ControlApi {
    * @param rawQuery the query string, still encoded
    */
   public CompletionStage<Answer> answer(String method, String path, String rawQuery, String body) {
-    return route(method, path).orElseThrow().handler().answer(Query.parse(rawQuery), body);
+    var route = route(method, path).orElseThrow();
+    return route
+        .refusal(body)
+        .map(ControlApi::wrong)
+        .orElseGet(() -> route.handler().answer(Query.parse(rawQuery), body));
   }
 
   private CompletionStage<Answer> reload() {
@@ -345,7 +406,16 @@ public final class ControlApi {
     if (leader.isPresent() && leader.equals(candidate)) {
       return wrong("Switchover target and source are the same");
     }
+    var site = text(json, "site");
+    var named = sources.views().get().flatMap(view -> candidate.flatMap(view::statusIfReachable));
+    if (site.isPresent() && named.filter(it -> !it.tags().site().equals(site)).isPresent()) {
+      return wrong("%s is not on site %s".formatted(candidate.orElseThrow(), site.get()));
+    }
+    var chosenOn = site.filter(_ -> candidate.isEmpty());
     if (at instanceof ScheduledTime.Later(var text)) {
+      if (chosenOn.isPresent()) {
+        return wrong("a switchover to a site cannot be scheduled. Name a candidate on that site.");
+      }
       var planned = new ScheduledSwitchover(text, leader.orElseThrow(), candidate);
       return ask(new SwitchoverSchedule(Optional.of(planned)), ControlApi::scheduled);
     }
@@ -354,7 +424,7 @@ public final class ControlApi {
       LOG.warn("the failover request names a leader, so it is performed as a switchover");
     }
     return ask(
-        new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean(), Optional.empty()),
+        new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean(), chosenOn),
         ControlApi::plain);
   }
 

@@ -55,11 +55,7 @@ sealed interface RestartBody {
             return new Wrong(400, "timeout must be a positive duration, such as 30 or 2min");
           }
         }
-        case "restart_pending" -> {} // only its presence matters
-        case "reason" -> {} // for the log
-        default -> {
-          return new Wrong(400, "unknown restart condition: '%s'".formatted(entry.getKey()));
-        }
+        default -> {} // of restart_pending, only the presence matters
       }
     }
     var conditions = new Conditions(role, olderThan, json.has("restart_pending"));

@@ -71,6 +71,13 @@ class ControlApiTest {
         "/switchover | {'leader': 'db1', 'scheduled_at': '2016-01-01T00:00'} | 400 |"
             + " '2016-01-01T00:00' has no time zone",
         "/switchover | {'leader': 'db1', 'scheduled_at': 'x'} | 422 | 'x' is not a valid time",
+        "/switchover | {'leader': 'db1', 'canddate': 'db2'} | 400 | POST /switchover does not"
+            + " accept the field 'canddate'",
+        "/restart | {'pending': true} | 400 | POST /restart does not accept the field 'pending'",
+        "/reload | {'member': 'db2'} | 400 | POST /reload does not accept",
+        "/reinitialize | {'member': 'db2'} | 400 | POST /reinitialize does not accept",
+        "/members | {'action': 'remove', 'member': 'db2', 'dryrun': true} | 400 | POST /members"
+            + " does not accept",
         "/restore | {} | 400 | the field step",
         "/upgrade | {} | 400 | the field step",
         "/upgrade | {'step': 'check', 'to': '17'} | 400 | the field to",
@@ -137,6 +144,39 @@ class ControlApiTest {
             new SwitchoverRequest(Kind.SWITCHOVER, db1, Optional.empty()),
             new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), db2),
             new SwitchoverRequest(Kind.SWITCHOVER, db1, db2));
+  }
+
+  @Test
+  void aCandidateMustBeOnTheNamedSite() {
+    var api = new ControlApi(LiveServer.sources(() -> Optional.of(Views.replica().view()), this::ask));
+    var body = "{\"leader\": \"db1\", \"candidate\": \"db2\", \"site\": \"dc2\"}";
+
+    var answer = api.answer("POST", "/switchover", "", body).toCompletableFuture().join();
+
+    assertThat(text(answer)).isEqualTo("db2 is not on site dc2");
+    assertThat(asked).isEmpty();
+  }
+
+  @Test
+  void aSiteIsPassedOnButNotScheduled() {
+    var body =
+        "{\"candidate\": null, \"leader\": \"db1\", \"site\": \"dc2\", \"reason\": \"drill\"%s}";
+    var later =
+        post(
+            "/switchover",
+            body.formatted(", \"scheduled_at\": \"%s\"".formatted(Instant.now().plusSeconds(60))));
+    post("/switchover", body.formatted(""));
+
+    assertThat(later.status()).isEqualTo(400);
+    assertThat(text(later)).contains("Name a candidate");
+    assertThat(asked)
+        .containsExactly(
+            new SwitchoverRequest(
+                Kind.SWITCHOVER,
+                Optional.of(Views.DB1),
+                Optional.empty(),
+                false,
+                Optional.of("dc2")));
   }
 
   @Test

@@ -64,11 +64,21 @@ class FailsafeApiTest {
     var orders = new ControlApi(sources);
 
     assertThat(orders.handles("POST", "/failsafe")).isTrue();
-    var told = orders.answer("POST", "/failsafe", "", "{}").toCompletableFuture().join();
+    var told =
+        orders.answer("POST", "/failsafe", "", "{\"name\": \"db1\"}").toCompletableFuture().join();
 
     assertThat(told.status()).isEqualTo(status);
     assertThat(text(told)).isEqualTo(text);
     assertThat(told.headers().containsKey("lsn")).isEqualTo(answer == FailsafeAnswer.ACCEPTED);
+  }
+
+  @Test
+  void patronisWakeupIsNeitherRefusedNorAChange() {
+    var orders = new ControlApi(sources);
+
+    assertThat(orders.answer("POST", "/wakeup", "", "").toCompletableFuture().join().status())
+        .isEqualTo(200);
+    assertThat(orders.isChange("POST", "/wakeup")).isFalse();
   }
 
   @Test

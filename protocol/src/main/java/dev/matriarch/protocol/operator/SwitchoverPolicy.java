@@ -88,7 +88,7 @@ public final class SwitchoverPolicy {
     return request
         .candidate()
         .map(it -> named(request.kind(), it, view))
-        .orElseGet(() -> best(request.kind(), view));
+        .orElseGet(() -> best(request.kind(), request.site(), view));
   }
 
   /** Checks a manual failover on the candidate, while the cluster has no leader. */
@@ -117,13 +117,21 @@ public final class SwitchoverPolicy {
         .orElseGet(() -> new Verdict.HandOver(candidate));
   }
 
-  private static Verdict best(Kind kind, SwitchoverView view) {
+  private static Verdict best(Kind kind, Optional<String> site, SwitchoverView view) {
     if (view.others().isEmpty()) {
       return refuse(kind.noun() + " is not possible: cluster does not have members except leader");
     }
+    var onSite =
+        view.others().values().stream()
+            .filter(it -> site.isEmpty() || it.tags().site().equals(site))
+            .toList();
+    if (onSite.isEmpty()) {
+      return refuse(
+          kind.noun() + " is not possible: can not find members in site " + site.orElseThrow());
+    }
     var synchronous = mustBeSynchronous(kind, view);
     var considered =
-        view.others().values().stream()
+        onSite.stream()
             .filter(it -> it.postgres().isPresent())
             .filter(it -> !synchronous || view.isSynchronous(it))
             .toList();
@@ -135,7 +143,9 @@ public final class SwitchoverPolicy {
             view.self(),
             considered,
             it -> objection(kind, it.status(), view).isEmpty(),
-            Comparator.comparing(view::lagBytes, Comparator.reverseOrder()))
+            Comparator.comparing(view::lagBytes, Comparator.reverseOrder())
+                .thenComparing(
+                    it -> view.site().isPresent() && it.tags().site().equals(view.site())))
         .<Verdict>map(Verdict.HandOver::new)
         .orElseGet(() ->
             refuse(

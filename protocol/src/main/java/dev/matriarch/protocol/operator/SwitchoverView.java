@@ -28,6 +28,7 @@ import java.util.SortedMap;
  * @param promotes false in a standby cluster, whose next leader remains a standby
  * @param duties the leader's own
  * @param logicalSlots those of the leader that the cluster is to keep
+ * @param site the leader's
  */
 @RecordBuilder
 public record SwitchoverView(
@@ -42,7 +43,8 @@ public record SwitchoverView(
     Optional<String> storeFailure,
     boolean promotes,
     PrimaryDuties duties,
-    Set<String> logicalSlots)
+    Set<String> logicalSlots,
+    Optional<String> site)
     implements SwitchoverViewBuilder.With {
 
   SwitchoverView withoutLagLimit() {

@@ -107,7 +107,8 @@ class EarlyFollowingTest {
             Optional.empty(),
             true,
             PrimaryDuties.NONE,
-            Set.of());
+            Set.of(),
+            Optional.empty());
     return EarlyFollowing.isClose(B, gone, view);
   }
 

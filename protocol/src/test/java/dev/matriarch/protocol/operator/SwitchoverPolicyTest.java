@@ -84,11 +84,37 @@ class SwitchoverPolicyTest {
   }
 
   @Test
+  void aSiteLimitsTheChoice() {
+    streaming(B, WRITTEN);
+    others.put(
+        C,
+        status(
+            C, Optional.of("streaming"), 9_500, new Tags(Map.of(), Optional.of("dc2")), ADDRESS));
+
+    assertThat(toSite("dc2")).isEqualTo(new Verdict.HandOver(C));
+    assertThat(toSite("dc3")).satisfies(refusedWith("can not find members in site dc3"));
+    synchronous(SyncMode.PRIORITY, A, B);
+    assertThat(toSite("dc2")).satisfies(refusedWith("can not find sync_standby"));
+  }
+
+  private Verdict toSite(String site) {
+    return SwitchoverPolicy.judge(
+        new SwitchoverRequest(
+            Kind.SWITCHOVER, Optional.empty(), Optional.empty(), false, Optional.of(site)),
+        view());
+  }
+
+  @Test
   void ofEqualsTheHigherPriorityIsTakenAndThenTheFirstName() {
     streaming(C, WRITTEN).streaming(B, WRITTEN);
     assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(B));
     tags(C, Map.of("failover_priority", 2));
     assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(C));
+    others.put(
+        B,
+        status(
+            B, Optional.of("streaming"), WRITTEN, new Tags(Map.of(), Optional.of("dc1")), ADDRESS));
+    assertThat(judge(Kind.SWITCHOVER)).as("the leader's site").isEqualTo(new Verdict.HandOver(B));
   }
 
   @Test
@@ -316,7 +342,8 @@ class SwitchoverPolicyTest {
         storeFailure,
         promotes,
         PrimaryDuties.NONE,
-        logicalSlots);
+        logicalSlots,
+        Optional.of("dc1"));
   }
 
   private static Consumer<Verdict> refused(String text) {

@@ -25,6 +25,12 @@ public final class FailoverCommand extends ChangeCommand {
   private Optional<String> candidate = Optional.empty();
 
   @Option(
+      names = "--site",
+      paramLabel = "SITE",
+      description = "Offer only this site's members in the prompt.")
+  private Optional<String> site = Optional.empty();
+
+  @Option(
       names = "--no-fetch",
       description =
           "If there is no leader, promote the member without first fetching the WAL that other"
@@ -36,7 +42,12 @@ public final class FailoverCommand extends ChangeCommand {
     try (var agents = agents()) {
       new SwitchoverDialog(SwitchoverDialog.Action.FAILOVER, agents, dialect(), out(), consent)
           .run(
-              clusterName.scopes(), Optional.empty(), candidate, _ -> Optional.empty(), skipsFetch);
+              clusterName.scopes(),
+              Optional.empty(),
+              candidate,
+              site,
+              _ -> Optional.empty(),
+              skipsFetch);
     }
     return 0;
   }

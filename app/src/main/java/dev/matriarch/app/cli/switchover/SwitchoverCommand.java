@@ -36,6 +36,12 @@ public final class SwitchoverCommand extends ChangeCommand {
       description = "The member to promote (default: the best candidate).")
   private Optional<String> candidate = Optional.empty();
 
+  @Option(
+      names = "--site",
+      paramLabel = "SITE",
+      description = "Promote the best candidate on this site.")
+  private Optional<String> site = Optional.empty();
+
   @Override
   public Integer call() {
     var given = dialect().isPatroni() ? Optional.<String>empty() : schedule.at();
@@ -48,7 +54,7 @@ public final class SwitchoverCommand extends ChangeCommand {
                 : given;
     try (var agents = agents()) {
       new SwitchoverDialog(SwitchoverDialog.Action.SWITCHOVER, agents, dialect(), out(), consent)
-          .run(clusterName.scopes(), leader.or(() -> master), candidate, later, false);
+          .run(clusterName.scopes(), leader.or(() -> master), candidate, site, later, false);
     }
     return 0;
   }

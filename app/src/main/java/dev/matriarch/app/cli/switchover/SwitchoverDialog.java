@@ -55,8 +55,12 @@ record SwitchoverDialog(
       List<String> scopes,
       Optional<String> leader,
       Optional<String> candidate,
+      Optional<String> site,
       Function<ClusterReport, Optional<String>> time,
       boolean skipsFetch) {
+    if (candidate.isPresent() && site.isPresent()) {
+      throw new CliFailure("--candidate and --site are mutually exclusive options");
+    }
     var cluster = TargetCluster.cluster(agents, scopes);
     out.println("Current cluster topology");
     MemberListing.print(cluster, dialect, out);
@@ -69,7 +73,8 @@ record SwitchoverDialog(
     if (action == Action.SWITCHOVER) {
       body.put("leader", leader(cluster, leader, present));
     }
-    var chosen = candidate(cluster, candidate, present);
+    var chosen = candidate(cluster, candidate, site, present);
+    site.filter(_ -> chosen.isEmpty()).ifPresent(it -> body.put("site", it));
     chosen.ifPresent(it -> body.put("candidate", it));
     var later = time.apply(cluster);
     later.ifPresent(it -> body.put("scheduled_at", it));
@@ -146,15 +151,21 @@ record SwitchoverDialog(
   }
 
   private Optional<String> candidate(
-      ClusterReport cluster, Optional<String> named, Optional<String> leader) {
+      ClusterReport cluster,
+      Optional<String> named,
+      Optional<String> site,
+      Optional<String> leader) {
     var names =
         cluster.members().stream()
+            .filter(it -> site.isEmpty() || it.site().equals(site))
             .filter(ClusterReport.Member::mayBePromoted)
             .map(ClusterReport.Member::name)
             .sorted()
             .toList();
     if (names.isEmpty()) {
-      throw new CliFailure("No candidates found to %s to".formatted(action));
+      throw new CliFailure(
+          "No candidates found to %s to%s"
+              .formatted(action, site.map(" in site "::concat).orElse("")));
     }
     var shown = names.stream().map("'%s'"::formatted).toList();
     var chosen =
@@ -178,8 +189,9 @@ record SwitchoverDialog(
     }
     if (chosen.filter(it -> !names.contains(it)).isPresent()) {
       throw new CliFailure(
-          "Member %s does not exist in cluster %s or is tagged as nofailover"
-              .formatted(chosen.get(), cluster.scope()));
+          "Member %s does not exist in %scluster %s or is tagged as nofailover"
+              .formatted(
+                  chosen.get(), site.map("site %s of "::formatted).orElse(""), cluster.scope()));
     }
     return chosen;
   }

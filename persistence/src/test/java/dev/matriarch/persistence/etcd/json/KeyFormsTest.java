@@ -380,4 +380,13 @@ class KeyFormsTest {
     assertThat(read("members/a/b", "{}").members()).isEmpty();
     assertThat(read("optime/leader", "7").status().modified()).isZero();
   }
+
+  @Test
+  void aSwitchoverToASiteKeepsItsSite() {
+    var order =
+        new FailoverKey(Optional.of(N1), Optional.empty(), Optional.empty(), Optional.of("dc2"));
+    var change = new EtcdChange.PutFailover(order);
+    assertThat(text(change)).isEqualTo("{\"leader\":\"n1\",\"site\":\"dc2\"}");
+    assertThat(readBack(change).failover().value().orElseThrow().request().site()).contains("dc2");
+  }
 }

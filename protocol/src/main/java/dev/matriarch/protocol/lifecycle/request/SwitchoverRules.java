@@ -448,6 +448,7 @@ public final class SwitchoverRules {
         node.readings().storeFailure(),
         !node.followsSource(),
         DutyRules.of(node),
-        SlotRules.keptLogical(node));
+        SlotRules.keptLogical(node),
+        node.readings().tags().site());
   }
 }

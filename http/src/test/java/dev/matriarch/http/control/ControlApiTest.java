@@ -148,7 +148,8 @@ class ControlApiTest {
 
   @Test
   void aCandidateMustBeOnTheNamedSite() {
-    var api = new ControlApi(LiveServer.sources(() -> Optional.of(Views.replica().view()), this::ask));
+    var api =
+        new ControlApi(LiveServer.sources(() -> Optional.of(Views.replica().view()), this::ask));
     var body = "{\"leader\": \"db1\", \"candidate\": \"db2\", \"site\": \"dc2\"}";
 
     var answer = api.answer("POST", "/switchover", "", body).toCompletableFuture().join();

@@ -112,7 +112,7 @@ public final class SiteReasons {
             ? "the leader has no site in its configuration file"
             : "no synchronous standby is available outside site " + placement.home();
     return Verdict.no(
-        (policy.requiresTwoSites()
+        (policy.with(placement).requiresTwoSites()
                 ? "Commits are blocked: "
                 : "Commits are stored on one site only: ")
             + why);

@@ -76,7 +76,7 @@ public record LastStandby(NodeView view, DynamicSettings settings) {
     view.members().forEach((node, it) -> sites.put(node, it.tags().site().orElse("")));
     var placement = policy.placement().around(view.leader().orElseThrow(), sites);
     return standby.tags().syncPriority() > 0
-        && (policy.requiresTwoSites()
+        && (policy.with(placement).requiresTwoSites()
             ? placement.isRemote(standby.node())
             : placement.admits(standby.node()));
   }

@@ -6,7 +6,7 @@ import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Refuses a configuration that would block commits for lack of a second site. */
+/** Refuses a configuration that requires a second site where there is none. */
 public final class SitePolicy {
   private SitePolicy() {}
 
@@ -36,7 +36,7 @@ public final class SitePolicy {
             Optional.of("no synchronous standby is possible on a second site")
                 .filter(_ -> !isSpread))
         .map(
-            "synchronous_cross_site: remote_only with synchronous_mode_strict would block commits: "
+            "synchronous_cross_site: remote_only with synchronous_mode_strict cannot be met: "
                 ::concat);
   }
 }

@@ -5,7 +5,9 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -22,8 +24,10 @@ public record Placement(CrossSite rule, String home, Map<NodeId, String> sites) 
     return new Placement(rule, "", Map.of());
   }
 
+  /** As in Patroni, no rule applies under a leader that is known to have no site. */
   public Placement around(NodeId leader, Map<NodeId, String> known) {
-    return new Placement(rule, known.getOrDefault(leader, ""), known);
+    return new Placement(
+        "".equals(known.get(leader)) ? CrossSite.ANY : rule, known.getOrDefault(leader, ""), known);
   }
 
   /** Whether {@code member} is known to be on another site than the leader. */
@@ -50,12 +54,28 @@ public record Placement(CrossSite rule, String home, Map<NodeId, String> sites) 
     };
   }
 
+  /**
+   * Under {@code balanced}, takes the best standby of each site, then the second best, and so on.
+   */
+  List<SyncView.Standby> balance(List<SyncView.Standby> bestFirst) {
+    var taken = new HashMap<String, Integer>();
+    var rounds = new HashMap<NodeId, Integer>();
+    bestFirst.forEach(it -> rounds.put(it.node(), taken.merge(siteOf(it.node()), 1, Integer::sum)));
+    return rule == CrossSite.BALANCED
+        ? bestFirst.stream()
+            .sorted(Comparator.comparingInt(it -> rounds.getOrDefault(it.node(), 0)))
+            .toList()
+        : bestFirst;
+  }
+
+  private String siteOf(NodeId member) {
+    return isRemote(member) ? sites.getOrDefault(member, "") : home;
+  }
+
   /** The most members on any one site. Those of an unknown site count for the leader's. */
   int mostOnOneSite(Set<Incarnation> members) {
     var counts = new HashMap<String, Integer>();
-    members.forEach(it ->
-        counts.merge(
-            isRemote(it.node()) ? sites.getOrDefault(it.node(), "") : home, 1, Integer::sum));
+    members.forEach(it -> counts.merge(siteOf(it.node()), 1, Integer::sum));
     return Collections.max(counts.values());
   }
 

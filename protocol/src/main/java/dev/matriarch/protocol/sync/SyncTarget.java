@@ -125,7 +125,7 @@ final class SyncTarget {
         eligible.add(it);
       }
     }
-    return List.copyOf(eligible);
+    return policy.placement().balance(eligible);
   }
 
   /**

@@ -51,6 +51,33 @@ class SitePlanTest extends SyncViews {
         .contains(set(copies, members.split(" ", -1)));
   }
 
+  @ParameterizedTest
+  @CsvSource({"BALANCED, xxyy, a b c", "BALANCED, xxyyz, a c e", "PREFER_REMOTE, xxyyz, a c d"})
+  void balancedTakesTheSitesInTurn(CrossSite rule, String layout, String members) {
+    var standbys = Stream.of("b", "c", "d", "e").limit(layout.length() - 1L).map(SyncViews::well);
+    var view = view(ASYNCHRONOUS, UNSET, standbys.toArray(SyncView.Standby[]::new));
+
+    assertThat(
+            SyncTarget.of(
+                on(policy(SyncMode.PRIORITY, false, 2), rule, layout, new NodeId("a")), view))
+        .contains(set(3, members.split(" ", -1)));
+  }
+
+  @Test
+  void aLeaderWithoutASiteIsOnlyStrict() {
+    var record = set(2, "a", "b");
+    var view = view(Optional.of(record), first(record), well("b"));
+    var leader = new NodeId("a");
+    var rule = Placement.of(CrossSite.REMOTE_ONLY);
+    var policy = STRICT.with(rule.around(leader, Map.of(leader, "", new NodeId("b"), "y")));
+
+    assertSettled(policy, view);
+    assertThat(policy.settingFor(Optional.of(set(1, "a")))).isEqualTo(HELD);
+    assertThat(STRICT.with(rule.around(leader, Map.of())).settingFor(Optional.of(record)))
+        .as("its site is not known yet")
+        .isEqualTo(HELD);
+  }
+
   @Test
   void aCascadedStandbyStaysOnlyForACopyOrASite() {
     var child = well("c", 0, Map.of("replicatefrom", "b"));

@@ -12,6 +12,8 @@ import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.trial.Trial;
 import java.time.Duration;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -212,6 +214,28 @@ class LogicalSlotsTest {
     }
   }
 
+  @Test
+  void oneRestartLoadsAllSlotsOfOneChange() {
+    var settings = TestCluster.quorumMode().with("postgresql.parameters.wal_level", "logical").with("postgresql.parameters.max_replication_slots", "50");
+    try (var cluster = TestCluster.onLoopback("many-slots", 2, settings)) {
+      cluster.nodes().forEach(it -> it.setPrograms(PostgresPrograms.of(16)));
+      cluster.startAll();
+      var standby = cluster.others(cluster.awaitHealthy()).getFirst();
+      var slot =
+          "\"s%d\": {\"type\": \"logical\", \"database\": \"postgres\", \"plugin\": \"pgoutput\"}";
+      SlotCluster.configure(
+          cluster,
+          IntStream.range(0, 40)
+              .mapToObj(slot::formatted)
+              .collect(Collectors.joining(", ", "{\"slots\": {", "}}")));
+
+      var copies = "SELECT 1 FROM pg_replication_slots WHERE slot_type = 'logical'";
+      cluster.await("the restart", TestCluster.TIMEOUT, () -> standby.tryQuery(copies).isPresent());
+      cluster.awaitHealthy();
+      assertThat(standby.query(copies)).hasSize(40);
+    }
+  }
+
   private static void changeCatalog(JvmNode leader, Subscriber subscriber) {
     leader.execute(
         "ALTER TABLE %1$s ADD extra int; ALTER TABLE %1$s DROP extra"
@@ -226,6 +250,8 @@ class LogicalSlotsTest {
     try (var cluster = SlotCluster.of("slot-with-etcd", programs)) {
       cluster.useOwnEtcd();
       SlotCluster.start(cluster);
+      // The former primary's own slot has to make way for a synchronized copy nevertheless.
+      SlotCluster.configure(cluster, "{\"ignore_slots\": [{\"type\": \"logical\"}]}");
       SlotCluster.configure(cluster, DEFINITION);
       try (var trial = Trial.on(cluster)) {
         cluster.await(

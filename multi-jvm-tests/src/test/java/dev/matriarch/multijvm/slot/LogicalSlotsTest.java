@@ -216,7 +216,10 @@ class LogicalSlotsTest {
 
   @Test
   void oneRestartLoadsAllSlotsOfOneChange() {
-    var settings = TestCluster.quorumMode().with("postgresql.parameters.wal_level", "logical").with("postgresql.parameters.max_replication_slots", "50");
+    var settings =
+        TestCluster.quorumMode()
+            .with("postgresql.parameters.wal_level", "logical")
+            .with("postgresql.parameters.max_replication_slots", "50");
     try (var cluster = TestCluster.onLoopback("many-slots", 2, settings)) {
       cluster.nodes().forEach(it -> it.setPrograms(PostgresPrograms.of(16)));
       cluster.startAll();

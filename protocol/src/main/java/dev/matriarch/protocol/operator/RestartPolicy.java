@@ -1,9 +1,11 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.operator.request.RestartRequest.Conditions;
 import dev.matriarch.protocol.operator.request.RestartRequest.Role;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
+import java.util.List;
 import java.util.Optional;
 
 /** Whether a member's PostgreSQL may be restarted or rebuilt when an operator asks for it. */
@@ -60,7 +62,17 @@ public final class RestartPolicy {
     if (leader.get().node().equals(member.node())) {
       return refused("I am the leader, can not reinitialize");
     }
+    if (!force && member.streams() && isDamaged(leader.get()) && !isDamaged(member)) {
+      return refused(
+          "the leader %s has damaged pages, so a clone of it would fail, and %s may have the last good copy. Switch over first, or use --force."
+              .formatted(leader.get().node(), member.node()));
+    }
     return obstacleWhile(busy, force);
+  }
+
+  private static boolean isDamaged(MemberStatus member) {
+    return member.conditions().orElse(List.of()).stream()
+        .anyMatch(it -> it.has(ConditionCode.DAMAGED_PAGES));
   }
 
   /** A clone or rewind that was requested or is running is canceled only by force. */

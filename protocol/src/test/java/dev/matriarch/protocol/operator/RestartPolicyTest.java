@@ -4,6 +4,7 @@ import static dev.matriarch.protocol.operator.RestartPolicy.obstacle;
 import static dev.matriarch.protocol.operator.RestartPolicy.obstacleToRebuild;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.RestartRequest.Conditions;
@@ -11,6 +12,7 @@ import dev.matriarch.protocol.operator.request.RestartRequest.Role;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.StatusBuilder;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +50,22 @@ class RestartPolicyTest {
     assertThat(obstacle(replica, REPLICA, true)).isPresent();
     assertThat(obstacle(replica, REPLICA.withRole(PgRole.DEMOTED), true)).isPresent();
     assertThat(obstacle(NONE, REPLICA.withRole(PgRole.DEMOTED), true)).isEmpty();
+  }
+
+  @Test
+  void aGoodStandbyIsNotReplacedByACloneOfADamagedLeader() {
+    var damage = Optional.of(List.of(ConditionCode.DAMAGED_PAGES.of("has read such pages")));
+    var leader = Optional.of(LEADER.withConditions(damage));
+    assertThat(obstacleToRebuild(REPLICA, leader, false, false).orElseThrow().toString())
+        .contains("b has damaged pages");
+    assertThat(obstacleToRebuild(REPLICA, leader, false, true)).isEmpty();
+    assertThat(obstacleToRebuild(REPLICA.withConditions(damage), leader, false, false)).isEmpty();
+    var stopped =
+        StatusBuilder.standby(REPLICA.node(), 1)
+            .replication(Optional.empty())
+            .postgres(REPLICA.postgres())
+            .build();
+    assertThat(obstacleToRebuild(stopped, leader, false, false)).isEmpty();
   }
 
   @Test

@@ -22,7 +22,7 @@ public record PgBackRestVersion(int minor, int patch) {
           16, new PgBackRestVersion(46, 0),
           17, new PgBackRestVersion(53, 1),
           18, new PgBackRestVersion(55, 0),
-          19, new PgBackRestVersion(59, 0));
+          19, new PgBackRestVersion(59, 2));
 
   /** Finds the number in the output of {@code pgbackrest version}, or in {@link #toString}. */
   public static Optional<PgBackRestVersion> parse(String text) {

@@ -17,6 +17,8 @@ class PgBackRestVersionTest {
     "pgBackRest 2.53,      abc, 17, '',                         2.53.1",
     "pgBackRest 2.57.0,    a.c, 18, '',                         2.58",
     "pgBackRest 2.57.0,    a.c, 18, repo1-storage-verify-tls=n, ''",
+    "pgBackRest 2.59.1,    abc, 19, '',                         2.59.2",
+    "pgBackRest 2.59.2,    abc, 19, '',                         ''",
     "pgBackRest 2.58.0dev, a.c, 18, '',                         ''"
   })
   void aRefusalNamesTheVersionThatIsNeeded(

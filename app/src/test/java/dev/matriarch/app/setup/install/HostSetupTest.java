@@ -88,7 +88,7 @@ class HostSetupTest {
 
     assertThat(PgBackRestSupport.refusal(settings, dynamic, Optional.of(13))).isEmpty();
     assertThat(PgBackRestSupport.refusal(settings, dynamic, Optional.of(19)).isPresent())
-        .isEqualTo(version.isBefore(new PgBackRestVersion(59, 0)));
+        .isEqualTo(version.isBefore(new PgBackRestVersion(59, 2)));
   }
 
   private HostPlan install(String dynamic) {

@@ -2,6 +2,7 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.postgres.file.PidFile;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -21,14 +22,13 @@ import org.slf4j.LoggerFactory;
 record FirstScript(List<String> words, PostgresSettings settings, Optional<String> osUser) {
   private static final Logger LOG = LoggerFactory.getLogger(FirstScript.class);
 
-  /** The script must be able to write, although no standby can acknowledge commits yet. */
-  private static final String OPTIONS =
-      "-c synchronous_commit=local -c statement_timeout=0 -c default_transaction_read_only=off";
-
   void run() {
     var argv = new ArrayList<>(words);
     argv.add(url());
-    var environment = Map.of("PGPASSFILE", settings.pgpass().toString(), "PGOPTIONS", OPTIONS);
+    // The script must be able to write, although no standby can acknowledge commits yet.
+    var options =
+        SessionSettings.forProgram(settings.dataDir()) + " -c default_transaction_read_only=off";
+    var environment = Map.of("PGPASSFILE", settings.pgpass().toString(), "PGOPTIONS", options);
     var program = words.getFirst();
     var problem = new Script(argv, environment, osUser).problem(PostgresHost.LOCAL_WORK);
     if (problem.isEmpty()) {

@@ -1,7 +1,9 @@
 package dev.matriarch.upgrade;
 
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
@@ -37,13 +39,10 @@ record KeptData(PostgresHost host, int major) {
           "--config_file=/dev/null",
           "--exit_on_error=on",
           "--search_path=pg_catalog",
-          "--default_transaction_read_only=off",
           "--synchronous_standby_names=",
           "--max_replication_slots=1000",
           "--archive_mode=on", // keeps the WAL for the first primary to archive
           "--log_min_messages=fatal",
-          "--log_statement=none",
-          "--log_min_duration_statement=-1",
           "--log_min_error_statement=panic",
           "--log_error_verbosity=terse");
 
@@ -98,6 +97,8 @@ record KeptData(PostgresHost host, int major) {
                   script.path().toString(),
                   programs.path("postgres")));
       argv.addAll(SINGLE_USER);
+      SessionSettings.forSuperusersProgram(new ServerTraits(major))
+          .forEach((name, it) -> argv.add("--" + name + "=" + it));
       argv.addAll(recordedSettings(programs, directory));
       programs
           .control(directory)

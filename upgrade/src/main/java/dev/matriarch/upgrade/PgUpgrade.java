@@ -64,8 +64,9 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
     if (programs.major() >= FIRST_WITH_NO_SYNC) {
       argv.add("--no-sync");
     }
+    // The old version would refuse the options of the new one.
     var result =
-        programs.command(next.work(), argv).run(PostgresHost.LOCAL_WORK, new Steps(progress));
+        old.programs().command(next.work(), argv).run(PostgresHost.LOCAL_WORK, new Steps(progress));
     if (result instanceof PgCommand.Result.Exited(var code, var output, var said) && code != 0) {
       var reason = explanation(output, said);
       var slots = REFUSED_SLOT.matcher(reason).results().map(it -> it.group(1)).toList();

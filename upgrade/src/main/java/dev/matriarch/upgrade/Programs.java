@@ -35,12 +35,17 @@ record Programs(PostgresHost host, PostgresInstallation.Tools tools) {
     return tools.binaries().program(program);
   }
 
-  /** The agent's environment must not lead a program to another server. */
+  /**
+   * The agent's environment must not lead a program to another server. The program's sessions get
+   * options that this version and all later ones accept.
+   */
   PgCommand command(Path directory, List<String> argv) {
     var full = new ArrayList<>(List.of("env", "--chdir=" + directory));
     System.getenv().keySet().stream()
         .filter(it -> it.startsWith("PG"))
         .forEach(it -> full.add("--unset=" + it));
+    var session = SessionSettings.forSuperusersProgram(tools.binaries().version().traits());
+    full.add("PGOPTIONS=" + SessionSettings.options(session));
     full.addAll(argv);
     return new PgCommand(tools.user().switchTo(), full, tools.user().environment());
   }
@@ -88,8 +93,7 @@ record Programs(PostgresHost host, PostgresInstallation.Tools tools) {
                           () -> host.dataDir().resolve(socket).normalize().toString()),
                   "PGPORT=" + port,
                   "PGUSER=" + superuser.username(),
-                  "PGPASSFILE=" + passwords.path(),
-                  "PGOPTIONS=" + SessionSettings.forProgram(host.dataDir())));
+                  "PGPASSFILE=" + passwords.path()));
       for (var name : List.of("sslcert", "sslkey")) {
         Optional.ofNullable(superuser.tls().get(name))
             .ifPresent(it -> variables.add("PG%s=%s".formatted(name.toUpperCase(Locale.ROOT), it)));

@@ -65,6 +65,25 @@ class UpgradeTrialTest {
     }
   }
 
+  @Test
+  void loginTriggersAndTimeoutsDoNotApplyToTheUpgrade() throws Exception {
+    try (var server = OldServer.start("18", "", "")) {
+      var host = server.host().postgres;
+      server
+          .host()
+          .execute(
+              """
+              CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql
+                AS 'BEGIN RAISE EXCEPTION ''not an application''; END';
+              CREATE EVENT TRIGGER refuse ON login EXECUTE FUNCTION refuse();
+              ALTER ROLE postgres SET transaction_timeout = '1ms'
+              """);
+      var notes = new ArrayList<String>();
+      var _ = new UpgradeTrial(host, server.plan(false), notes::add).run();
+      assertThat(notes).isEmpty();
+    }
+  }
+
   /** As with an old version of PostGIS, whose newer library lacks a function. */
   @Test
   void theFunctionsOfTheInstalledExtensionsAreLookedUp() throws Exception {

@@ -1,6 +1,7 @@
 package dev.matriarch.backup.dump;
 
 import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.PidFile;
 import dev.matriarch.postgres.os.PgCommand;
@@ -34,7 +35,7 @@ public record CopyDump(
 
   /** Overrides the settings of the database that could make a login fail. */
   private static final String OPTIONS =
-      "-c role=none -c session_preload_libraries= -c local_preload_libraries=";
+      " -c session_preload_libraries= -c local_preload_libraries=";
 
   /** They were not committed at the target, and may hold locks on the tables. */
   private static final String PREPARED =
@@ -185,12 +186,13 @@ public record CopyDump(
 
   private void dump(String database, List<String> options, Path file) throws IOException {
     var server = PidFile.read(copy).orElseThrow(() -> new IOException("the copy has stopped"));
+    var session = SessionSettings.forSuperusersProgram(tools.binaries().version().traits());
     var uri =
         ConnectionUri.toSocket(
             copy.resolve(server.socketDir().orElseThrow()),
             server.port().orElseThrow(),
             login.credentials().username(),
-            Map.of("options", OPTIONS));
+            Map.of("options", SessionSettings.options(session) + OPTIONS));
     var argv = new ArrayList<>(PRIVATE);
     argv.addAll(Priority.EXPENDABLE);
     argv.addAll(

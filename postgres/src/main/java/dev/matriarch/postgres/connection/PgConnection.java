@@ -165,10 +165,6 @@ public record PgConnection(
             ? SessionSettings.forReader(new ServerTraits(ServerTraits.OLDEST))
             : sessionSettings(major);
     settings.put("statement_timeout", Long.toString(statementTimeout.toMillis()));
-    // Only a superuser may set this, and the monitoring connection always is one.
-    if (applicationName.equals(HEARTBEAT)) {
-      settings.put("pg_stat_statements.track", "none");
-    }
     PGProperty.OPTIONS.set(properties, SessionSettings.options(settings));
     // Prepared statements are mostly polled, so have the server plan them only once.
     PGProperty.PREPARE_THRESHOLD.set(properties, 1);

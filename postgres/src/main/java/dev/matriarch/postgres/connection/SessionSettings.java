@@ -42,6 +42,23 @@ public final class SessionSettings {
           Map.entry("jit", "off"),
           Map.entry("max_parallel_workers_per_gather", "0"));
 
+  /**
+   * Polling would crowd the clients' statements out of the logs and statistics. Changes of roles
+   * and privileges are rare, and stay in the audit log. Only a superuser may set these.
+   */
+  private static final Map<String, String> UNLOGGED =
+      Map.of(
+          "auto_explain.log_min_duration", "-1",
+          "log_duration", "off",
+          "log_min_duration_sample", "-1",
+          "log_min_duration_statement", "-1",
+          "log_replication_commands", "off",
+          "log_statement", "none",
+          "log_transaction_sample_rate", "0",
+          "pg_stat_statements.track", "none",
+          "pgaudit.log", "role",
+          "pgaudit.role", "");
+
   private SessionSettings() {}
 
   /** For a session that runs SQL. */
@@ -54,8 +71,28 @@ public final class SessionSettings {
   /** For the superuser. Any other role that sends these is refused. */
   static SortedMap<String, String> forSuperuser(ServerTraits server) {
     var settings = forQueries(server);
+    settings.putAll(uninterrupted(server));
+    settings.putAll(UNLOGGED);
     settings.put("session_preload_libraries", "");
     settings.put("lc_messages", "C");
+    return settings;
+  }
+
+  /**
+   * For another program that logs in as the superuser. It keeps the session's libraries, which a
+   * restore can depend on.
+   */
+  public static SortedMap<String, String> forSuperusersProgram(ServerTraits server) {
+    var settings = withLocalCommits(uninterrupted(server));
+    settings.putAll(UNLOGGED);
+    settings.put("role", "none");
+    settings.put("default_transaction_read_only", "off");
+    return settings;
+  }
+
+  /** No timeout and no login trigger. Only a superuser may set these, also for another role. */
+  public static SortedMap<String, String> uninterrupted(ServerTraits server) {
+    var settings = withoutTimeouts(server);
     if (server.hasLoginTriggers()) {
       settings.put("event_triggers", "off");
     }
@@ -84,7 +121,7 @@ public final class SessionSettings {
     return settings;
   }
 
-  /** {@code PGOPTIONS} for another program that works on the server of this data directory. */
+  /** {@code PGOPTIONS} for another program, with any role, on the server of this data directory. */
   public static String forProgram(Path dataDir) {
     var major = PgVersion.majorOf(dataDir).orElse(ServerTraits.OLDEST);
     return options(withLocalCommits(withoutTimeouts(new ServerTraits(major))));

@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.data;
 
+import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.postgres.file.SecretFile;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.PgCommand;
@@ -20,22 +21,15 @@ public record SingleUser(PgBinaries binaries, OsUser user, Path dataDir, Path ag
   /** Ample, because the server was stopped cleanly and needs no recovery. */
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-  /**
-   * The statement must be able to write, and can contain a password verifier that must not be
-   * logged.
-   */
+  /** The statement can contain a password verifier that must not be logged. */
   private static final List<String> SETTINGS =
       List.of(
-          "default_transaction_read_only=off",
           "exit_on_error=on",
           "standard_conforming_strings=on",
-          "statement_timeout=0",
           "log_destination=stderr",
           "logging_collector=off",
-          "log_min_duration_statement=-1",
           "log_min_error_statement=panic",
           "log_min_messages=warning",
-          "log_statement=none",
           "synchronous_standby_names=");
 
   /** The SQL must have no empty line within a statement. The result has the output. */
@@ -50,6 +44,8 @@ public record SingleUser(PgBinaries binaries, OsUser user, Path dataDir, Path ag
               "-j",
               "-D",
               dataDir.toString()));
+      SessionSettings.forSuperusersProgram(binaries.version().traits())
+          .forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
       SETTINGS.forEach(it -> argv.addAll(List.of("-c", it)));
       argv.add("postgres");
       var command = new PgCommand(user.switchTo(), argv, user.environment());

@@ -31,7 +31,6 @@ final class SharedBuffers {
       """
       SET LOCAL session_replication_role = replica;
       SET LOCAL synchronous_commit = local;
-      SET LOCAL log_statement = none;
       SET LOCAL work_mem = '64MB';
       CREATE FUNCTION pg_temp.matriarch_buffers(OUT id int, OUT relation oid, OUT space oid,
           OUT db oid, OUT fork int2, OUT block int8, OUT dirty bool, OUT uses int2, OUT pins int)

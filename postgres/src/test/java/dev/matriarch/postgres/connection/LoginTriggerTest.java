@@ -18,6 +18,7 @@ import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.postgres.sql.WriteProbe;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.sync.StandbyNames;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each login inserts a row, on a primary whose synchronous standby is gone. */
+/**
+ * Each login inserts a row and each statement is logged, on a primary whose synchronous standby is
+ * gone.
+ */
 @Tag("postgres")
 class LoginTriggerTest {
   private static final Path BIN = TestPrograms.unpacked("postgresql", "18");
@@ -38,7 +42,12 @@ class LoginTriggerTest {
   @BeforeAll
   static void start() throws Exception {
     var rewind = "    rewind: {username: rewinder, password: secret}\n";
-    host = new TestHost("a", TestPlace.directory("matriarch"), "", "", rewind, BIN);
+    var logging =
+        ", log_line_prefix: '%u/%a ', log_statement: all, log_duration: on,"
+            + " log_min_duration_statement: 0, log_min_duration_sample: 0,"
+            + " log_transaction_sample_rate: 1, log_replication_commands: on, pgaudit.log: all,"
+            + " shared_preload_libraries: auto_explain, auto_explain.log_min_duration: 0";
+    host = new TestHost("a", TestPlace.directory("matriarch"), logging, "", rewind, BIN);
     var lease = HostClock.bootMillis() + 600_000;
     assertDone(host.postgres.initialise(host.dynamic(), () -> lease, _ -> {}));
     assertDone(host.postgres.stop(false));
@@ -83,6 +92,24 @@ class LoginTriggerTest {
         .isInstanceOf(CommitAnswer.Written.class);
     var replication = new ReplicationProtocol(PgConnection.localReplication(host.settings()));
     assertThat(replication.identifySystem().position().timeline()).isOne();
+  }
+
+  @Test
+  void theAgentsStatementsAreNotLoggedAndAClientsAre() throws Exception {
+    var log = host.postgres.resources().guardian().controlDir().resolve("postgresql.log");
+    try (var own = host.postgres.local().open(PgConnection.SHORT_JOB, PATIENCE);
+        var query = new StatusQuery(host.postgres::local, PATIENCE)) {
+      // Loaded, pgaudit reads this value.
+      assertThat(Sql.value(own, "SELECT current_setting('pgaudit.log')")).contains("role");
+      assertThat(query.ask()).isInstanceOf(StatusQuery.Answer.Answered.class);
+    }
+    new ReplicationProtocol(PgConnection.localReplication(host.settings())).identifySystem();
+    var rewinder = PgConnection.to(host.endpoint(), host.settings().rewind().orElseThrow());
+    try (var client = rewinder.open(PgConnection.SHORT_JOB, PATIENCE)) {
+      Sql.execute(client, "SELECT 'of a client'");
+    }
+    TestHost.eventually("the log", () -> Files.readString(log).contains("of a client"));
+    assertThat(Files.readAllLines(log)).noneMatch(it -> it.startsWith("postgres/Patroni"));
   }
 
   @Test

@@ -18,7 +18,13 @@ import java.util.stream.Stream;
 
 /** The superuser's login to a server on this host, as the user that the agent will run as. */
 record ServerLogin(
-    String psql, String host, String port, String user, Optional<String> password, String database)
+    String psql,
+    String host,
+    String port,
+    String user,
+    Optional<String> password,
+    String database,
+    ServerTraits server)
     implements ServerQueries {
   private static final String SCRIPT =
       """
@@ -53,10 +59,19 @@ record ServerLogin(
               address.getValue(),
               dsn.word("user").orElse("postgres"),
               password,
-              "postgres");
+              "postgres",
+              new ServerTraits(ServerTraits.OLDEST));
       try {
         if (login.setting("is_superuser").equals("on")) {
-          return login;
+          var major = Integer.parseInt(login.setting("server_version_num")) / 10_000;
+          return new ServerLogin(
+              psql,
+              login.host,
+              login.port,
+              login.user,
+              password,
+              login.database,
+              new ServerTraits(major));
         }
         refusal = "role \"%s\" is not a superuser.".formatted(login.user);
       } catch (CliFailure e) {
@@ -92,13 +107,12 @@ record ServerLogin(
   }
 
   ServerLogin in(String other) {
-    return new ServerLogin(psql, host, port, user, password, other);
+    return new ServerLogin(psql, host, port, user, password, other, server);
   }
 
   @Override
   public String value(String query) {
-    var options =
-        SessionSettings.options(SessionSettings.forQueries(new ServerTraits(ServerTraits.OLDEST)));
+    var options = SessionSettings.options(SessionSettings.forQueries(server));
     return PostgresShell.run(
             "query PostgreSQL",
             SCRIPT,

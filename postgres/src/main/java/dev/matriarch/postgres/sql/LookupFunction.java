@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
  * database. Each database has it, because PgBouncer 1.18 looks passwords up nowhere else.
  *
  * <p>For any other name it returns a verifier that no password matches, with the role's own salt or
- * a constant one for that name. With no row, PgBouncer would tell anyone that the role does not
- * exist.
+ * a constant one for that name, and with one of the iteration counts that roles have. With no row,
+ * PgBouncer would tell anyone that the role does not exist.
  *
  * <p>It is in {@code information_schema}, where a database's owner can create nothing, and which
  * {@code pg_dump} leaves out.
@@ -93,11 +93,14 @@ public record LookupFunction(String role, List<String> barred) {
   private String body() {
     return """
     SELECT coalesce(admitted.rolname, %s), coalesce(admitted.rolpassword,
-      coalesce(substring(named.rolpassword, '^SCRAM-SHA-256[$][^$]+'), 'SCRAM-SHA-256$4096:'
+      coalesce(substring(named.rolpassword, '^SCRAM-SHA-256[$][^$]+'), coalesce(mock.head, 'SCRAM-SHA-256$4096') || ':'
         || encode(substr(sha256(textsend(concat($1, ':', own.rolpassword))), 1, 16), 'base64'))
       || %s)
     FROM pg_database db
     LEFT JOIN pg_authid own ON own.rolname = %s
+    LEFT JOIN LATERAL (SELECT head FROM (SELECT DISTINCT split_part(rolpassword, ':', 1) FROM pg_authid
+        WHERE starts_with(rolpassword, 'SCRAM-SHA-256$')) used (head)
+      ORDER BY sha256(textsend(concat($1, ':', own.rolpassword, head))) LIMIT 1) mock ON true
     LEFT JOIN pg_authid named ON named.rolname = $1
     LEFT JOIN LATERAL (SELECT named.rolname, named.rolpassword
       WHERE named.rolcanlogin AND named.rolpassword IS NOT NULL

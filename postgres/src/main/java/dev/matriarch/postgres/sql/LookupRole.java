@@ -4,9 +4,11 @@ import static dev.matriarch.postgres.connection.Sql.execute;
 import static dev.matriarch.postgres.sql.Roles.ask;
 import static dev.matriarch.postgres.sql.Roles.quote;
 
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.password.RotatedSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.connection.SessionSettings;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.protocol.password.LookupLogins;
 import dev.matriarch.protocol.pooler.CatalogAccess;
@@ -143,6 +145,7 @@ public final class LookupRole {
         new Credentials(logins.role(), Optional.of(logins.password()).filter(_ -> ofBoth)),
         "LOGIN",
         "rolcanlogin");
+    exempt(connection, logins.role());
     if (!isMember(connection, logins.spare(), logins.role())) {
       if (logins.rotation().isEmpty()) {
         return;
@@ -157,6 +160,24 @@ public final class LookupRole {
         new Credentials(logins.spare(), Optional.of(logins.sparePassword())),
         "LOGIN",
         "rolcanlogin");
+    exempt(connection, logins.spare());
+  }
+
+  /** PgBouncer sends no options, and a failed lookup would refuse the clients' logins. */
+  private static void exempt(Connection connection, String role) throws SQLException {
+    var server = new ServerTraits(connection.getMetaData().getDatabaseMajorVersion());
+    var current =
+        Sql.rows(
+            connection,
+            "SELECT unnest(rolconfig) FROM pg_roles WHERE rolname = ?",
+            row -> row.getString(1),
+            role);
+    for (var setting : SessionSettings.uninterrupted(server).entrySet()) {
+      var assignment = setting.getKey() + "=" + setting.getValue();
+      if (!current.contains(assignment)) {
+        execute(connection, "ALTER ROLE %s SET %s".formatted(quote(role), assignment));
+      }
+    }
   }
 
   /** PostgreSQL 13 lacks {@code pg_read_all_data}. */

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.pooler.CatalogAccess;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ class LookupRoleTest {
   LookupRoleTest() throws IOException {}
 
   @BeforeAll
-  void start() throws SQLException {
+  void start() throws Exception {
     assertThat(
             server.postgres.initialise(
                 server.dynamic(), () -> HostClock.bootMillis() + 600_000, _ -> {}))
@@ -64,7 +65,7 @@ class LookupRoleTest {
     server.close();
   }
 
-  private void ensure(CatalogAccess access) throws SQLException {
+  private void ensure(CatalogAccess access) throws Exception {
     try (var connection = server.connect()) {
       assertThat(LookupRole.ensure(connection, server.agent, access))
           .isInstanceOf(Outcome.Done.class);
@@ -115,6 +116,91 @@ class LookupRoleTest {
     }
   }
 
+  @Test
+  void aSlowDatabaseDelaysNoOtherDutyAndANewOneIsNext() throws Exception {
+    server.execute("CREATE DATABASE older TEMPLATE template0");
+    server.execute("CREATE DATABASE locked TEMPLATE template0");
+    server.execute("CREATE ROLE anna LOGIN PASSWORD 'secret'");
+    var local = server.postgres.local();
+    var anna = PgConnection.to(server.endpoint(), new Credentials("anna", Optional.of("secret")));
+    var function = new LookupFunction(role.username(), List.of());
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor();
+        var session = anna.open("test", TestHost.PATIENCE);
+        var locked = local.in("locked").open("test", TestHost.PATIENCE);
+        var connection = server.connect()) {
+      Sql.execute(locked, "BEGIN; LOCK pg_proc IN SHARE MODE");
+      var round = threads.submit(() -> new LookupUpkeep().run(local, connection, function));
+      awaitLock("NOT granted");
+
+      server.execute("CREATE DATABASE newer TEMPLATE template0");
+      server.execute("ALTER ROLE anna RENAME TO former; CREATE ROLE anna");
+      TestHost.eventually(
+          "the session or the round ends", () -> round.isDone() || !session.isValid(0));
+      assertThat(session.isValid(0)).isFalse();
+      Sql.execute(locked, "ROLLBACK");
+      assertThat(round.get()).isEmpty();
+    }
+    assertThat(definedBy("newer")).isLessThan(definedBy("older"));
+  }
+
+  /** The transaction that has created the function. */
+  private long definedBy(String database) throws SQLException {
+    try (var connection = server.postgres.local().in(database).open("test", TestHost.PATIENCE)) {
+      return Sql.row(
+          connection,
+          "SELECT xmin FROM pg_proc WHERE oid = '%s'::regproc".formatted(LookupFunction.NAME),
+          row -> row.getLong(1));
+    }
+  }
+
+  @Test
+  void noTimeoutAndNoLoginTriggerOfTheSiteAppliesToTheRole() throws Exception {
+    server.execute("CREATE DATABASE strict TEMPLATE template0");
+    var database = server.postgres.local().in("strict");
+    if (TestPrograms.TRAITS.hasLoginTriggers()) {
+      try (var admin = database.open("test", TestHost.PATIENCE)) {
+        Sql.execute(
+            admin,
+            """
+            CREATE FUNCTION public.refuse() RETURNS event_trigger LANGUAGE plpgsql
+              AS 'BEGIN RAISE EXCEPTION ''not an application''; END';
+            CREATE EVENT TRIGGER refuse ON login EXECUTE FUNCTION public.refuse()\
+            """);
+      }
+    }
+    for (var timeout : TestPrograms.TRAITS.sessionTimeouts()) {
+      server.execute("ALTER DATABASE strict SET %s = '1min'".formatted(timeout));
+    }
+    ensure(CatalogAccess.KEEP);
+
+    // As PgBouncer logs in: without options.
+    var url = "jdbc:postgresql://%s/strict".formatted(server.endpoint().format());
+    try (var lookup =
+        DriverManager.getConnection(url, role.username(), role.password().orElseThrow())) {
+      for (var timeout : TestPrograms.TRAITS.sessionTimeouts()) {
+        assertThat(Sql.value(lookup, "SHOW " + timeout)).contains("0");
+      }
+    }
+  }
+
+  @Test
+  void anUnknownRoleHasTheIterationsOfARealOne() throws SQLException {
+    server.execute(
+        "CREATE ROLE hardened PASSWORD 'SCRAM-SHA-256$20000:%s==$%s=:%2$s='"
+            .formatted("A".repeat(22), "A".repeat(43)));
+    var all = "SELECT DISTINCT split_part(%s, ':', 1) FROM %s ORDER BY 1";
+    var unknown = "generate_series(1, 200) n, %s('nobody' || n)".formatted(LookupFunction.NAME);
+    try (var lookup = connect(role);
+        var admin = server.connect()) {
+      var real = all.formatted("rolpassword", "pg_authid WHERE rolpassword ~ '^SCRAM'");
+      assertThat(Sql.rows(lookup, all.formatted("secret", unknown), row -> row.getString(1)))
+          .contains("SCRAM-SHA-256$20000")
+          .isEqualTo(Sql.rows(admin, real, row -> row.getString(1)));
+    } finally {
+      server.execute("DROP ROLE hardened");
+    }
+  }
+
   private void awaitLock(String condition) throws Exception {
     TestHost.eventually(
         condition,
@@ -122,7 +208,7 @@ class LookupRoleTest {
   }
 
   @Test
-  void theRoleReadsTablesOnlyWhileAnEarlierPgBouncerNeedsThat() throws SQLException {
+  void theRoleReadsTablesOnlyWhileAnEarlierPgBouncerNeedsThat() throws Exception {
     ensure(CatalogAccess.GRANT);
     ensure(CatalogAccess.KEEP);
     run(role, "TABLE pg_authid");
@@ -201,5 +287,6 @@ class LookupRoleTest {
           .startsWith("SCRAM-SHA-256$" + iterations);
     }
     PgConnection.to(server.endpoint(), old).checkLogin();
+    server.execute("DROP ROLE old");
   }
 }

@@ -186,7 +186,7 @@ public final class PooledServer implements AutoCloseable {
               host.postgres.local(),
               session,
               LookupFunction.of("look'up", host.settings(), dynamic.security()));
-    } catch (SQLException e) {
+    } catch (SQLException | InterruptedException e) {
       throw new AssertionError(e);
     }
     logins.refresh();

@@ -162,6 +162,27 @@ class SettingsExchangeTest {
   }
 
   @Test
+  void aChangeIsRefusedIfItsProposerCannotTryIt() throws Exception {
+    var changes =
+        Map.of("postgresql.conf", parameters(Map.of("work_mem", "5MB")), "PG_VERSION", hba(LOCAL));
+    for (var change : changes.entrySet()) {
+      for (var host : List.of(a, b)) {
+        var file = host.dataDir().resolve(change.getKey());
+        var aside = Files.move(file, file.resolveSibling("aside"));
+        try {
+          assertThat(refusals(change.getValue()))
+              .as("%s without %s", host.name(), file)
+              .hasSize(host == a ? 1 : 0)
+              .allMatch(it -> it.startsWith("a: could not try the change"));
+          assertThat(refusals(Map.of("ttl", 20))).isEmpty();
+        } finally {
+          Files.move(aside, file);
+        }
+      }
+    }
+  }
+
+  @Test
   void anOldFaultDoesNotBlockAnotherChange() {
     var faulty = parameters(Map.of("wrk_mem", "1MB", "archive_command", true));
     assertThat(refusals(faulty)).hasSize(2).allMatch(it -> it.startsWith("a, b: "));

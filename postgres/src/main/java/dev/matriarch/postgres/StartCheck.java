@@ -28,50 +28,75 @@ public record StartCheck(PostgresHost host) {
   private static final String VALIDATORS = "oauth_validator_libraries";
   private static final String DEFAULT_ORIGINS = "10";
 
-  /** Why a restart would fail; empty if no reason is known. */
+  /**
+   * Why a restart would fail; empty if no reason is known. A host that cannot run a trial, as with
+   * a full disk, must still be able to restart and to take over.
+   */
   public Optional<String> ofRestart(DynamicSettings dynamic) {
-    return host.resources()
-        .tools()
-        .found()
-        .flatMap(it -> failures(it, dynamic, RestoredState.of(host.local())).stream().findFirst())
-        .or(this::invalidHba);
+    try {
+      return tryRestart(dynamic);
+    } catch (IOException _) {
+      return invalidHba();
+    }
+  }
+
+  /**
+   * Why a restart would fail.
+   *
+   * @throws IOException if the trial has no verdict
+   */
+  public Optional<String> tryRestart(DynamicSettings dynamic) throws IOException {
+    var failures =
+        switch (host.resources().tools().find()) {
+          case PostgresInstallation.Search.Missing(var reason) -> throw new IOException(reason);
+          case PostgresInstallation.Search.Found(var tools) ->
+              failures(tools, dynamic, RestoredState.of(host.local()));
+        };
+    return failures.stream().findFirst().or(this::invalidHba);
   }
 
   /**
    * Why a change of the dynamic configuration is refused. A failure that the change does not cause
    * is no reason: the change may be the repair.
+   *
+   * @throws IOException if the trial has no verdict
    */
-  public Optional<String> ofChange(DynamicSettings before, DynamicSettings after) {
-    return host.resources()
-        .tools()
-        .found()
-        .filter(_ -> !after.parameters().equals(before.parameters()))
-        .flatMap(tools ->
-            newFailure(tools, before, after)
-                .map("postgresql.parameters: PostgreSQL would not start: "::concat)
-                .or(() -> missingSessionLibrary(tools, before, after)));
+  public Optional<String> ofChange(DynamicSettings before, DynamicSettings after)
+      throws IOException {
+    if (after.parameters().equals(before.parameters())
+        || !(host.resources().tools().find()
+            instanceof PostgresInstallation.Search.Found(var tools))) {
+      return Optional.empty();
+    }
+    var failure = newFailure(tools, before, after);
+    return failure.isPresent()
+        ? failure.map("postgresql.parameters: PostgreSQL would not start: "::concat)
+        : missingSessionLibrary(tools, before, after);
   }
 
   /** The server would start, and then refuse every login, the agent's too. */
   private Optional<String> missingSessionLibrary(
-      Tools tools, DynamicSettings before, DynamicSettings after) {
-    return Optional.ofNullable(after.parameters().get(SESSION_LIBRARIES))
-        .filter(it -> !it.equals(before.parameters().get(SESSION_LIBRARIES)))
-        .flatMap(
-            it -> trial(tools).failure(new TreeMap<>(), Map.of("shared_preload_libraries", it)))
+      Tools tools, DynamicSettings before, DynamicSettings after) throws IOException {
+    var libraries = after.parameters().get(SESSION_LIBRARIES);
+    if (libraries == null || libraries.equals(before.parameters().get(SESSION_LIBRARIES))) {
+      return Optional.empty();
+    }
+    return trial(tools)
+        .failure(new TreeMap<>(), Map.of("shared_preload_libraries", libraries))
         .filter(it -> it.contains("could not access file"))
         .map(it -> "postgresql.parameters.%s: %s".formatted(SESSION_LIBRARIES, it));
   }
 
-  private Optional<String> newFailure(Tools tools, DynamicSettings before, DynamicSettings after) {
+  private Optional<String> newFailure(Tools tools, DynamicSettings before, DynamicSettings after)
+      throws IOException {
     var state = RestoredState.of(host.local());
     var failures = failures(tools, after, state);
     var known = failures.isEmpty() ? failures : failures(tools, before, state);
     return failures.stream().filter(it -> !known.contains(it)).findFirst();
   }
 
-  private List<String> failures(
-      Tools tools, DynamicSettings dynamic, Optional<RestoredState> state) {
+  private List<String> failures(Tools tools, DynamicSettings dynamic, Optional<RestoredState> state)
+      throws IOException {
     var role = new PgConf.ServerRole.Primary();
     var files = host.files();
     var parameters = files.parameters(tools, dynamic, role);

@@ -65,7 +65,8 @@ class LoweredLimitsTest {
         "wal_level | replica | the replication slot cdc",
         "max_locks_per_transaction | 32 | locks, and the lock table would be sized for 3840",
       })
-  void theChangeAndTheRestartAreRefused(String name, String value, String message) {
+  void theChangeAndTheRestartAreRefused(String name, String value, String message)
+      throws Exception {
     var lowered = with(Map.of(name, value));
 
     if (name.equals("wal_level") && traits().decodesOnDemand()) {
@@ -83,7 +84,7 @@ class LoweredLimitsTest {
   }
 
   @Test
-  void limitsThatJustSufficePass() {
+  void limitsThatJustSufficePass() throws Exception {
     var exact = with(Map.of("max_prepared_transactions", "1", traits().originsLimit(), "7"));
 
     assertThat(check.ofChange(with(Map.of()), exact)).isEmpty();
@@ -91,7 +92,7 @@ class LoweredLimitsTest {
   }
 
   @Test
-  void aLimitThatIsAlreadyTooLowNeitherBlocksNorHidesAnotherChange() {
+  void aLimitThatIsAlreadyTooLowNeitherBlocksNorHidesAnotherChange() throws Exception {
     var limit = "max_prepared_transactions";
     var before = with(Map.of(limit, "0"));
 

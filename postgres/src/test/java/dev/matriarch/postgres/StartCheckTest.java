@@ -56,7 +56,8 @@ class StartCheckTest {
         "ssl | on | could not load server certificate file \"server.crt\"",
         "superuser_reserved_connections | 200 | must be less than",
       })
-  void aValueThatOnlyAStartWouldRevealIsRefused(String name, String value, String message) {
+  void aValueThatOnlyAStartWouldRevealIsRefused(String name, String value, String message)
+      throws Exception {
     assertThat(check.ofChange(host.dynamic(), with(name, value)))
         .hasValueSatisfying(it -> assertThat(it).contains(message).doesNotContain("DEBUG"));
   }

@@ -10,6 +10,7 @@ import dev.matriarch.postgres.conf.EffectiveHba;
 import dev.matriarch.postgres.conf.PoolerAccess;
 import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.ShellProgram;
+import dev.matriarch.protocol.postgres.ServerLog;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.routing.address.AddressTrial;
 import dev.matriarch.routing.pgbouncer.DatabasesTrial;
@@ -36,7 +37,7 @@ public record MemberTrial(
     List<String> refusals() throws IOException;
   }
 
-  /** A sentence each. A trial that cannot run, as on a full disk, says nothing about the value. */
+  /** A sentence each. A part that cannot run, as on a full disk, is skipped. */
   public List<String> refusals() {
     var all = new ArrayList<String>();
     for (var part :
@@ -58,16 +59,31 @@ public record MemberTrial(
 
   private List<String> server() throws IOException {
     // Until its clone has ended, a member lacks the files that the result depends on.
-    if (!proposes && Files.notExists(host.dataDir().resolve("global/pg_control"))) {
+    var hasData = Files.exists(host.dataDir().resolve("global/pg_control"));
+    if (!proposes && !hasData) {
       return List.of();
     }
     var check = new StartCheck(host);
     var all = new ArrayList<>(check.refused(before, after));
     all.addAll(check.lockouts(before, after));
-    if (all.isEmpty()) {
-      check.ofChange(before, after).ifPresent(all::add);
+    try {
+      if (all.isEmpty()) {
+        check.ofChange(before, after).ifPresent(all::add);
+      }
+      return all.isEmpty() ? check.ofHba(before, after).stream().toList() : all;
+    } catch (IOException e) {
+      // The others may be skipped, so no server would have tried the change.
+      if (proposes && hasData) {
+        return List.of(
+            "could not try the change (%s). Correct that, or switch over to another member."
+                .formatted(
+                    ServerLog.redacted(
+                        e.getClass() == IOException.class
+                            ? String.valueOf(e.getMessage())
+                            : e.toString())));
+      }
+      throw e;
     }
-    return all.isEmpty() ? check.ofHba(before, after).stream().toList() : all;
   }
 
   /** They are only looked up, because a run would change the archive. */

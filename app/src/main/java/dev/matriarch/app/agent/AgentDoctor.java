@@ -203,14 +203,22 @@ final class AgentDoctor {
     return file.get()
         .postgresql()
         .filter(it -> RunningPostmaster.find(it.dataDir()).isPresent())
-        .map(_ ->
-            new StartCheck(host())
-                .ofRestart(dynamic.get())
-                .map(why ->
-                    Check.RESTART.error(
-                        "PostgreSQL would fail to restart: " + why,
-                        "Correct that before the next restart or failover."))
-                .orElseGet(() -> Check.RESTART.ok("a trial start of PostgreSQL found no problem")));
+        .map(_ -> trialStart());
+  }
+
+  private Finding trialStart() {
+    try {
+      return new StartCheck(host())
+          .tryRestart(dynamic.get())
+          .map(why ->
+              Check.RESTART.error(
+                  "PostgreSQL would fail to restart: " + why,
+                  "Correct that before the next restart or failover."))
+          .orElseGet(() -> Check.RESTART.ok("a trial start of PostgreSQL found no problem"));
+    } catch (IOException e) {
+      return Check.RESTART.unknown(
+          String.valueOf(e.getMessage()), "Correct that, and run this command again.");
+    }
   }
 
   private PostgresHost host() {

@@ -62,15 +62,20 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
   }
 
   /**
-   * Why the server would not start, in its own words; empty if that is not known.
+   * Why the server would not start, in its own words; empty if it got far enough, or has no data.
    *
    * @param parameters in addition to the configuration, as if written at its end
    * @param commandLine those that override ALTER SYSTEM too
+   * @throws IOException if the trial has no verdict
    */
   public Optional<String> failure(
-      SortedMap<String, String> parameters, Map<String, String> commandLine) {
+      SortedMap<String, String> parameters, Map<String, String> commandLine) throws IOException {
     return switch (attempt(parameters, commandLine, this::lacksMemory)) {
-      case Result.Passed _, Result.Unknown _ -> Optional.empty();
+      case Result.Passed _ -> Optional.empty();
+      case Result.Unknown _ when Files.notExists(dataDir.resolve("global/pg_control")) ->
+          Optional.empty();
+      case Result.Unknown(var reason) ->
+          throw new IOException("could not run a trial start: " + reason);
       case Result.LacksMemory(var reason) -> Optional.of(reason);
       case Result.Exited(_, var output) ->
           Optional.of(

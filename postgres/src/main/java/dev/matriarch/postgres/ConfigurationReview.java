@@ -95,7 +95,7 @@ public final class ConfigurationReview {
         Sql.rows(connection, IDENT_ERRORS, Sql::columns).forEach(it -> problems.add(it.getFirst()));
       }
       problems.addAll(overridden(connection, dynamic));
-      var fallbacks = new StartFallback(host).review(connection, dynamic);
+      var fallbacks = new StartFallback(host).review(connection);
       problems.addAll(fallbacks);
       needsTrial |= !fallbacks.isEmpty();
     }

@@ -44,6 +44,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -281,7 +282,15 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
       return written;
     }
     logPaths(tools);
-    var start = starting(tools, dynamic, role);
+    return starting(tools, dynamic, role)
+        .orFallback(
+            it -> launch(it, role, deadline, watching),
+            it ->
+                it instanceof Outcome.Failed(var reason) ? Optional.of(reason) : Optional.empty());
+  }
+
+  private Outcome launch(
+      PgStart start, PgConf.ServerRole role, LongSupplier deadline, Consumer<Guardian> watching) {
     if (Thread.currentThread().isInterrupted()) {
       // The trial of the commit guard was cut short, so the server would run without it.
       return new Outcome.Failed("canceled before PostgreSQL was started");
@@ -321,7 +330,16 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     files().createDirectories(tools, dynamic);
-    var parameters = new StartFallback(this).commandLine(tools, dynamic, role);
+    var wanted = files().onCommandLine(tools, dynamic, role);
+    var fallback = new StartFallback(this);
+    return starting(
+        tools,
+        fallback.first(tools, wanted, role),
+        () -> fallback.commandLine(wanted, role).map(it -> starting(tools, it, Optional::empty)));
+  }
+
+  private PgStart starting(
+      Tools tools, SortedMap<String, String> parameters, Supplier<Optional<PgStart>> fallback) {
     var libraries =
         switch (new CommitGuard(this).trial(tools, parameters)) {
           case CommitGuard.Trial.Passed(var list) -> Optional.of(list);
@@ -333,7 +351,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         tools.user(),
         parameters,
         libraries,
-        () -> new StandbyIdentity(this).environment(tools));
+        () -> new StandbyIdentity(this).environment(tools),
+        fallback);
   }
 
   public Outcome stop(boolean immediate) {

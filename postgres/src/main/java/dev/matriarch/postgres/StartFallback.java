@@ -1,51 +1,66 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.StandbyLimits;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
-import dev.matriarch.postgres.process.PostmasterOptions;
-import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Lets PostgreSQL start with its previous libraries and shared memory if it cannot start with those
- * of the dynamic configuration. A member that was unreachable has not tried the change.
+ * The values with which PostgreSQL last ran, for a start that fails with those of the cluster. They
+ * go on the command line, which no reload overrides. So they are only of parameters that need a
+ * restart, and the server is then as it was before that restart.
  */
-record StartFallback(PostgresHost host) {
-  /** The spelling of the file is preferred, so that an unchanged value needs no trial. */
+public record StartFallback(PostgresHost host) {
+  /** Lists the parameters that have their previous value. */
+  private static final String PREVIOUS = "matriarch.previous";
+
+  /**
+   * The spelling of the file is preferred, so that an unchanged value compares as equal. A running
+   * server keeps its log if it cannot write to a new directory, but one that starts exits.
+   */
   private static final String IN_USE =
       """
-      SELECT s.name, coalesce(f.setting, current_setting(s.name))
-      FROM pg_settings s LEFT JOIN pg_file_settings f ON f.name = s.name AND f.applied
-      WHERE s.name IN ('shared_preload_libraries', 'shared_buffers', 'huge_pages')
+      SELECT lower(s.name), coalesce(f.setting, current_setting(s.name))
+        FROM pg_settings s LEFT JOIN pg_file_settings f ON f.name = lower(s.name) AND f.applied
+       WHERE context = 'postmaster'
+         AND s.name NOT IN ('listen_addresses', 'port', 'cluster_name', 'hot_standby')
+      UNION ALL
+      SELECT 'log_directory', coalesce(substring(pg_current_logfile(), '(.*)/'), current_setting('log_directory'))
       """;
 
   /**
    * Records the values of the running server, and returns a sentence for each that is a fallback.
    */
-  List<String> review(Connection connection, DynamicSettings dynamic) throws SQLException {
+  List<String> review(Connection connection) throws SQLException {
     var values = new TreeMap<String, String>();
+    Sql.rows(connection, IN_USE, Sql::columns).forEach(it -> values.put(it.get(0), it.get(1)));
+    var names =
+        Sql.rows(
+            connection,
+            "SELECT unnest(string_to_array(current_setting(?, true), ','))",
+            row -> row.getString(1),
+            PREVIOUS);
     var problems = new ArrayList<String>();
-    // The commit guard makes the command line the source of every list of libraries.
-    var overrides = new PostmasterOptions(host.dataDir()).overrides();
-    for (var row : Sql.rows(connection, IN_USE, Sql::columns)) {
-      values.put(row.get(0), row.get(1));
-      if (overrides.stream().anyMatch(it -> it.startsWith(row.get(0) + "="))
-          && isChanged(dynamic, row.get(0), row.get(1))) {
-        problems.add(
+    changed(values, Map.of()).keySet().stream()
+        .filter(names::contains)
+        .map(it ->
             "PostgreSQL was started with the previous %s; correct the new value or this host, and restart PostgreSQL"
-                .formatted(row.get(0)));
-      }
-    }
+                .formatted(it))
+        .forEach(problems::add);
     try {
       if (!ParameterText.read(file()).equals(values)) {
         DurableFiles.replace(file(), ParameterText.of(values));
@@ -56,26 +71,61 @@ record StartFallback(PostgresHost host) {
     return problems;
   }
 
-  /** The parameters for the command line. The configuration files must be written already. */
-  SortedMap<String, String> commandLine(
-      Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
-    var wanted = host.files().onCommandLine(tools, dynamic, role);
-    var previous = ParameterText.read(file());
-    previous.entrySet().removeIf(it -> !isChanged(dynamic, it.getKey(), it.getValue()));
-    if (previous.isEmpty()) {
-      return wanted;
-    }
-    previous.putAll(wanted);
-    var trial = new StartCheck(host).trial(tools);
-    return trial.failure(new TreeMap<>(), wanted).isPresent()
-            && trial.failure(new TreeMap<>(), previous).isEmpty()
-        ? previous
-        : wanted;
+  /** The previous values of the parameters that have changed in the configuration file. */
+  public SortedMap<String, String> previous() {
+    return changed(ParameterText.read(file()), Map.of());
   }
 
-  private boolean isChanged(DynamicSettings dynamic, String name, String value) {
-    return !host.settings().parameters().containsKey(name)
-        && !dynamic.parameters().getOrDefault(name, value).equals(value);
+  /**
+   * The command line with the previous values; empty if nothing has changed. The configuration
+   * files must be written already.
+   */
+  Optional<SortedMap<String, String>> commandLine(
+      SortedMap<String, String> wanted, PgConf.ServerRole role) {
+    var previous = changed(ParameterText.read(file()), wanted);
+    SortedMap<String, String> all = new TreeMap<>(wanted);
+    all.putAll(previous);
+    if (!(role instanceof PgConf.ServerRole.Primary)
+        && host.control() instanceof ControlData.Reading.Read(var control)) {
+      all.putAll(StandbyLimits.raised(all, control));
+    }
+    previous.keySet().removeIf(it -> wanted.containsKey(it) && wanted.get(it).equals(all.get(it)));
+    all.put(PREVIOUS, String.join(",", previous.keySet()));
+    return Optional.of(all).filter(_ -> !previous.isEmpty());
+  }
+
+  /**
+   * The command line for the first attempt. Too much shared memory does not fail a start in a
+   * container, which is killed only once the memory is used.
+   */
+  SortedMap<String, String> first(
+      Tools tools, SortedMap<String, String> wanted, PgConf.ServerRole role) {
+    if (!previous().containsKey("shared_buffers")) {
+      return wanted;
+    }
+    var trial = new StartCheck(host).trial(tools);
+    var previous = commandLine(wanted, role).orElse(wanted);
+    try {
+      return trial.failure(new TreeMap<>(), wanted).isPresent()
+              && trial.failure(new TreeMap<>(), previous).isEmpty()
+          ? previous
+          : wanted;
+    } catch (IOException _) {
+      return wanted;
+    }
+  }
+
+  /** The member's own file is left out: its mistakes cannot take down the whole cluster. */
+  private SortedMap<String, String> changed(
+      SortedMap<String, String> values, Map<String, String> commandLine) {
+    var configured = ParameterText.read(ConfLocation.of(host.settings()).main());
+    configured.putAll(commandLine);
+    configured.keySet().removeAll(host.settings().parameters().keySet());
+    var changed = new TreeMap<>(values);
+    changed
+        .entrySet()
+        .removeIf(it -> configured.getOrDefault(it.getKey(), it.getValue()).equals(it.getValue()));
+    return changed;
   }
 
   private Path file() {

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.file.AtomicWriter;
 import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.data.CrashRecovery;
+import dev.matriarch.postgres.fence.StandbyFence;
+import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -14,6 +17,7 @@ import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -182,12 +186,81 @@ class ConfigurationReviewTest {
       restart(changed);
       assertThat(review.problems(changed, false).toString())
           .contains("started with the previous shared_preload_libraries", "\"gone\"");
+      assertThat(host.query("SHOW matriarch.commit_guard")).isEqualTo("on");
       try (var query = new StatusQuery(host.postgres::local, TestHost.PATIENCE)) {
         configure(Map.of("shared_preload_libraries", "gone"), HBA);
         PgFixture.eventually(() -> pendingRestart(query).size() == 1);
         assertThat(configure(Map.of(), HBA)).isEmpty();
         PgFixture.eventually(() -> pendingRestart(query).isEmpty());
       }
+    } finally {
+      restart(host.dynamic());
+    }
+  }
+
+  /** No trial opens the log, or reads this file. */
+  @ParameterizedTest
+  @CsvSource({"log_directory, /proc/none, log", "hba_file, /proc/none, /pg_hba.conf"})
+  void aStartThatFailsIsRepeatedWithThePreviousValue(String name, String value, String previous)
+      throws Exception {
+    var logged = dynamic(Map.of("logging_collector", "on"), HBA);
+    var parameters = Map.of("logging_collector", "on", "work_mem", "7MB", name, value);
+    var changed = dynamic(parameters, HBA);
+    try {
+      restart(logged);
+      assertThat(review.problems(logged, false)).isEmpty();
+      configure(parameters, HBA);
+      for (var start = 0; start < 2; start++) {
+        restart(changed);
+        assertThat(host.query("SHOW " + name)).endsWith(previous);
+        assertThat(host.query("SHOW work_mem")).isEqualTo("7MB");
+        assertThat(review.problems(changed, false))
+            .singleElement()
+            .asString()
+            .contains("started with the previous " + name);
+      }
+    } finally {
+      restart(host.dynamic());
+    }
+    assertThat(review.problems(host.dynamic(), false)).isEmpty();
+  }
+
+  @Test
+  void crashRecoveryFallsBackToo() throws Exception {
+    var tools = host.postgres.resources().tools().found().orElseThrow();
+    try {
+      configure(Map.of("shared_preload_libraries", "gone"), HBA);
+      PgFixture.assertDone(host.postgres.stop(true));
+      var previous = new StartFallback(host.postgres).previous();
+      assertThat(previous).containsOnlyKeys("shared_preload_libraries");
+      PgFixture.assertDone(
+          new CrashRecovery(
+                  tools.binaries(), tools.user(), host.dataDir(), TestHost.PATIENCE, previous)
+              .run());
+    } finally {
+      restart(host.dynamic());
+    }
+  }
+
+  @Test
+  void aFenceStartsWithThePreviousValuesAndThePrimarysLimits() throws Exception {
+    var changed = dynamic(Map.of("hba_file", "/proc/none", "max_connections", "200"), HBA);
+    var tools = host.postgres.resources().tools().found().orElseThrow();
+    var recorded = host.postgres.resources().guardian().controlDir().resolve("started-with");
+    var previous = ParameterText.read(recorded);
+    previous.put("max_connections", "30");
+    Files.writeString(recorded, ParameterText.of(previous));
+    var limit = host.query("SHOW max_connections");
+    PgFixture.assertDone(host.postgres.stop(false));
+    PgFixture.assertDone(host.postgres.configureFenced(changed));
+    try (var fence =
+        new StandbyFence(
+            host.postgres.fencePlace(tools),
+            () -> host.postgres.fencedStart(tools, changed),
+            _ -> {})) {
+      assertThat(fence.fence(StandbyFence.Limits.DEFAULT))
+          .isInstanceOf(StandbyFence.Result.Fenced.class);
+      assertThat(host.query("SHOW max_connections")).isEqualTo(limit);
     } finally {
       restart(host.dynamic());
     }
@@ -218,8 +291,10 @@ class ConfigurationReviewTest {
   }
 
   private static DynamicSettings dynamic(Map<String, String> parameters, List<String> hba) {
+    var all = new HashMap<>(parameters);
+    all.putIfAbsent("max_connections", "50"); // as the server was started
     return DynamicSettingsReader.read(
-            Map.of("postgresql", Map.of("parameters", parameters, "pg_hba", hba)))
+            Map.of("postgresql", Map.of("parameters", all, "pg_hba", hba)))
         .settings();
   }
 }

@@ -6,6 +6,7 @@ import dev.matriarch.postgres.CloneSpace;
 import dev.matriarch.postgres.LibpqLogin;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.Remains;
+import dev.matriarch.postgres.StartFallback;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.BaseBackup;
@@ -81,7 +82,11 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
 
   private CrashRecovery recovery(Tools tools) {
     return new CrashRecovery(
-        tools.binaries(), tools.user(), host.dataDir(), PostgresHost.LOCAL_WORK);
+        tools.binaries(),
+        tools.user(),
+        host.dataDir(),
+        PostgresHost.LOCAL_WORK,
+        new StartFallback(host).previous());
   }
 
   /**

@@ -16,14 +16,27 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Replays the write-ahead log of an uncleanly stopped primary to its end, in single-user mode, so
  * that it can be compared with others and rewound. Nothing listens meanwhile.
  *
  * <p>An interrupt cancels it: the process is killed, which leaves the directory as it was, unclean.
+ *
+ * @param previous the values of changed parameters with which the server last ran, in case it fails
+ *     with the new ones
  */
-public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Duration timeout) {
+public record CrashRecovery(
+    PgBinaries binaries,
+    OsUser user,
+    Path dataDir,
+    Duration timeout,
+    Map<String, String> previous) {
+  public CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Duration timeout) {
+    this(binaries, user, dataDir, timeout, Map.of());
+  }
+
   public Outcome run() {
     try {
       ServerProcesses.killOrphans(dataDir);
@@ -48,8 +61,17 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
       return new Outcome.Failed("could not prepare crash recovery: " + e.getMessage());
     }
     new DataDirectoryMode(dataDir).restrict(user);
+    var first = attempt(Map.of());
+    return first instanceof Outcome.Failed
+            && !previous.isEmpty()
+            && !Thread.currentThread().isInterrupted()
+        ? attempt(previous)
+        : first;
+  }
+
+  private Outcome attempt(Map<String, String> parameters) {
     // The session that follows the recovery can fail, as without the database template1.
-    var ran = command().runToSuccess(timeout);
+    var ran = command(parameters).runToSuccess(timeout);
     var confirmed = confirmed();
     return ran instanceof Outcome.Failed && confirmed instanceof Outcome.Failed ? ran : confirmed;
   }
@@ -67,11 +89,13 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
    * would remove log files that still wait to be archived. It removes no others either, because
    * pg_rewind reads them.
    */
-  private PgCommand command() {
+  private PgCommand command(Map<String, String> parameters) {
     var argv =
         new ArrayList<>(
             List.of(binaries.program("postgres"), "--single", "-D", dataDir.toString()));
-    var settings = new ArrayList<>(lastOverrides());
+    var settings = new ArrayList<String>();
+    parameters.forEach((name, value) -> settings.add(name + "=" + value));
+    settings.addAll(lastOverrides());
     settings.addAll(
         List.of(
             "archive_mode=on",

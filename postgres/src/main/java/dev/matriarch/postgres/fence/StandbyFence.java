@@ -316,7 +316,19 @@ public final class StandbyFence implements AutoCloseable {
     if (new WalRepair(target.dataDir).beforeStart() instanceof Outcome.Failed(var reason)) {
       return notStarted(reason, began);
     }
-    return switch (start.get().asStandby()) {
+    return start
+        .get()
+        .orFallback(
+            it -> launched(it, how, why, limits, began, cancelled),
+            it ->
+                it instanceof Result.WithoutPosition(var reason, _) && !cancelled.get()
+                    ? Optional.of(reason)
+                    : Optional.empty());
+  }
+
+  private Result launched(
+      PgStart attempt, How how, String why, Limits limits, long began, AtomicBoolean cancelled) {
+    return switch (attempt.asStandby()) {
       case Guardian.Start.NotStarted(var reason) -> notStarted(reason, began);
       case Guardian.Start.Watching(var guardian) -> {
         onGuardian.accept(guardian);

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,7 @@ import org.slf4j.LoggerFactory;
  * @param guardedLibraries {@code shared_preload_libraries} with the commit guard. It is passed
  *     last, so that {@link PostmasterOptions} still shows a list in {@code commandLine}
  * @param environment further variables of the postmaster; asked only for a real start
+ * @param fallback the start with the previous settings, if they differ; see {@link #orFallback}
  */
 public record PgStart(
     GuardianHome home,
@@ -42,7 +44,8 @@ public record PgStart(
     OsUser user,
     SortedMap<String, String> commandLine,
     Optional<String> guardedLibraries,
-    Supplier<Map<String, String>> environment) {
+    Supplier<Map<String, String>> environment,
+    Supplier<Optional<PgStart>> fallback) {
   public static final String STANDBY_SIGNAL = "standby.signal";
   public static final String RECOVERY_SIGNAL = "recovery.signal";
   private static final Logger LOG = LoggerFactory.getLogger(PgStart.class);
@@ -55,13 +58,16 @@ public record PgStart(
 
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
+  /** A later failure is one of recovery, which is not worth repeating with other settings. */
+  private static final Duration SETTINGS_FAIL_WITHIN = Duration.ofSeconds(10);
+
   /** More repetitions bring no further speedup. */
   private static final int REHEARSALS = 10;
 
-  /** Without the commit guard and further variables. */
+  /** Without the commit guard, further variables and a fallback. */
   public PgStart(
       GuardianHome home, PgBinaries binaries, OsUser user, SortedMap<String, String> commandLine) {
-    this(home, binaries, user, commandLine, Optional.empty(), Map::of);
+    this(home, binaries, user, commandLine, Optional.empty(), Map::of, Optional::empty);
   }
 
   /** The result of waiting for a start. */
@@ -94,6 +100,33 @@ public record PgStart(
     var argv = new ArrayList<>(argv());
     argv.addAll(List.of("-C", "port", "-c", "log_line_prefix=", "-c", "log_destination=stderr"));
     return PgCommand.of(user.switchTo(), argv).runToSuccess(READ_TIMEOUT);
+  }
+
+  /**
+   * Makes an attempt with this start. If that fails at once, and leaves no server, it makes another
+   * with the fallback.
+   *
+   * @param failure the reason, if the attempt has failed and was not canceled
+   */
+  public <T> T orFallback(Function<PgStart, T> attempt, Function<T, Optional<String>> failure) {
+    var began = System.nanoTime();
+    var result = attempt.apply(this);
+    var reason = failure.apply(result);
+    if (reason.isEmpty()
+        || System.nanoTime() - began > SETTINGS_FAIL_WITHIN.toNanos()
+        || Thread.currentThread().isInterrupted()
+        || obstacle().isPresent()) {
+      return result;
+    }
+    var second = fallback.get().filter(it -> !it.commandLine.equals(commandLine));
+    if (second.isEmpty()) {
+      return result;
+    }
+    LOG.warn(
+        "starting PostgreSQL with its previous parameters, because the start with the new ones"
+            + " failed: {}",
+        reason.get());
+    return attempt.apply(second.get());
   }
 
   /** Starts a server that cannot become a primary by itself. */

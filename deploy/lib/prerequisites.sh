@@ -69,7 +69,7 @@ prerequisites_no_java25() {
 }
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
-# procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, chromium,
+# procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
 # promtool, alertmanager, pgbouncer, pg_cron, curl, openssl, rpm, jq, gcc, ansible, ansible-lint.
 prerequisites_install() {
   local name packages=()
@@ -96,6 +96,7 @@ prerequisites_install() {
       passt) prerequisites_on_path pasta || packages+=(passt) ;;
       etcd) prerequisites_on_path etcd || packages+=(etcd-server) ;;
       patroni) prerequisites_on_path patroni || packages+=(patroni python3-etcd) ;;
+      pgbackrest) prerequisites_on_path pgbackrest || packages+=(pgbackrest) ;;
       pg_cron) # for the newest PostgreSQL, if the release has it
         name=$(server_programs) || continue
         name=${name%/bin}

@@ -1,11 +1,11 @@
 package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
@@ -28,7 +28,7 @@ class ArchiveOnlyStandbyTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
   private static final String NOSTREAM = "tags: {nostream: true}\n";
-  private static final Path PGBACKREST = Path.of("/usr/bin/pgbackrest");
+  private static final Path PGBACKREST = TestPrograms.unpacked("pgbackrest", "newest");
 
   private final ActorTestKit kit = ActorTestKit.create();
   private final TestAgent.Hub hub = new TestAgent.Hub(kit);
@@ -45,7 +45,6 @@ class ArchiveOnlyStandbyTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void followsAFailoverOverSkippedTimelinesWithoutAStream(boolean pgBackRest) throws Exception {
-    assumeTrue(!pgBackRest || Files.isExecutable(PGBACKREST), "without pgbackrest");
     var archive = TestPlace.directory("matriarch-actors");
     Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
     var program =

@@ -266,7 +266,6 @@ class SettingsExchangeTest {
 
   @Test
   void aNewRepositoryMustBeWritableAndIsNotCreated() throws Exception {
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/pgbackrest")), "without pgbackrest");
     var directory = Files.createDirectory(a.root().resolve("backup"));
     PgFixture.own(directory);
     var config =

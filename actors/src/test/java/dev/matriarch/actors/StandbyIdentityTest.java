@@ -51,15 +51,14 @@ class StandbyIdentityTest {
 
   @BeforeEach
   void start() throws Exception {
-    var parameters =
-        COPIES_SLOTS
-            ? ", wal_level: logical, hot_standby_feedback: on, sync_replication_slots: on"
-            : "";
+    var parameters = COPIES_SLOTS ? ", hot_standby_feedback: on, sync_replication_slots: on" : "";
     hostA = new TestHost("a", TestPlace.directory("matriarch-actors"), parameters);
     hostB = new TestHost("b", TestPlace.directory("matriarch-actors"), parameters);
     a = new TestAgent(kit, hostA, hub);
-    a.leads(a.record(1, A, 1, Optional.empty()));
-    record = a.record(1, A, 1, Optional.of(a.systemIdentifier()));
+    Map<String, Object> config =
+        Map.of("postgresql", Map.of("parameters", Map.of("wal_level", "logical")));
+    a.leads(a.record(1, A, 1, Optional.empty()).withConfig(config, 5_000));
+    record = a.record(1, A, 1, Optional.of(a.systemIdentifier())).withConfig(config, 5_000);
     a.leads(record);
     a.isReady();
     follow(record);

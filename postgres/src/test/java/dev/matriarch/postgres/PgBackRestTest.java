@@ -1,7 +1,6 @@
 package dev.matriarch.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.data.LastSegment;
@@ -42,7 +41,6 @@ class PgBackRestTest {
 
   @Test
   void theLastSegmentOfADemotedPrimaryIsArchivedAsynchronously() throws Exception {
-    assumeTrue(Files.isExecutable(PROGRAM), "without pgbackrest");
     try (var server = TestInstance.create()) {
       var shared = Files.createDirectory(server.root.resolve("shared"));
       PgFixture.own(shared);
@@ -67,7 +65,6 @@ class PgBackRestTest {
 
   @Test
   void rowsDeletedAfterTheTargetAreRestored() throws Exception {
-    assumeTrue(Files.isExecutable(PROGRAM), "without pgbackrest");
     var shared = TestPlace.directory("matriarch-actors");
     Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
     var words =

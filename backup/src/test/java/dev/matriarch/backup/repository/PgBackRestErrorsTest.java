@@ -1,7 +1,6 @@
 package dev.matriarch.backup.repository;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.postgres.ChildJvm;
 import dev.matriarch.postgres.TestHost;
@@ -37,7 +36,6 @@ class PgBackRestErrorsTest {
 
   @BeforeEach
   void configure() throws IOException {
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/pgbackrest")), "without pgbackrest");
     assertThat(folder.toFile().setExecutable(true, false)).isTrue();
     var file = Files.writeString(folder.resolve("conf"), "[global]\nrepo1-cipher-pass: sesame\n");
     environment = Map.of("PGBACKREST_CONFIG", file.toString());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.cluster.Unpacked;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +29,9 @@ class ArchivedCommitsTest extends WithPgBackRest {
       case "$*" in *" info "*)
         while [ -e "$SHARED/hung" ]; do sleep 1; done
       esac
-      exec /usr/bin/pgbackrest "$@"
-      """;
+      exec %s "$@"
+      """
+          .formatted(Unpacked.path("pgbackrest", "newest"));
 
   private String major = "";
 

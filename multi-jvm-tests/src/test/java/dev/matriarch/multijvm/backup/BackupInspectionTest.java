@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.cluster.Unpacked;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,8 +28,9 @@ class BackupInspectionTest extends WithPgBackRest {
       case $PWD in *.restore-test)
         while [ -e "$SHARED/hold" ]; do touch "$SHARED/held"; sleep 0.1; done
       esac
-      exec /usr/bin/pgbackrest "$@"
-      """;
+      exec %s "$@"
+      """
+          .formatted(Unpacked.path("pgbackrest", "newest"));
 
   @Test
   void aHoleIsListedAndFailsTheTestWhoseResultOutlivesACrash() throws IOException {

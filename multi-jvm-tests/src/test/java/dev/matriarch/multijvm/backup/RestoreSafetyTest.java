@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Unpacked;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +27,9 @@ class RestoreSafetyTest extends WithPgBackRest {
       case "$*" in *" restore "*)
         [ ! -e "$SHARED/vanish" ] || rm "$(cat "$SHARED/vanish")" "$SHARED/vanish"
       esac
-      exec /usr/bin/pgbackrest "$@"
-      """;
+      exec %s "$@"
+      """
+          .formatted(Unpacked.path("pgbackrest", "newest"));
 
   @Test
   void theCopyRunsNoScheduledJobAgainstTheLivePrimary() throws IOException {

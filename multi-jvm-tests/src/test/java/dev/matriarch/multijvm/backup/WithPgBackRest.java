@@ -35,7 +35,6 @@ public abstract class WithPgBackRest {
                 .with("backup", "{stanza: main}")
                 .with("postgresql.parameters.archive_mode", "'on'")
                 .with("postgresql.parameters.archive_command", ARCHIVE_COMMAND));
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/pgbackrest")), "without pgbackrest");
     shared = Files.createDirectory(cluster.folder().resolve("shared"));
     Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
     for (var node : cluster.nodes()) {

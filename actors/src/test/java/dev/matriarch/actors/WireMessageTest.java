@@ -603,7 +603,8 @@ class WireMessageTest {
             List.of(
                 new PoolerReport(PoolerReport.State.OPEN, 1)
                     .withProgram(Optional.of(new PoolerReport.Program("1.24.1", true)))
-                    .withClients(Optional.of(3)))),
+                    .withClients(Optional.of(3))
+                    .withBlockers(Optional.of(List.of(7))))),
         Optional.empty(),
         Optional.of(List.of(ConditionCode.DISK_LOW.of("is low on space").advise("Add some"))),
         Optional.empty(),

@@ -22,7 +22,8 @@ class OldestTransactionsTest {
         Sql.execute(client, "BEGIN");
 
         TestHost.eventually("it is old", () -> !OldestTransactions.on(observer).isEmpty());
-        assertThat(OldestTransactions.on(observer).getFirst()).contains("user \"a b [2J\"");
+        assertThat(OldestTransactions.on(observer).getFirst().details())
+            .contains("user \"a b [2J\"");
       }
     }
   }

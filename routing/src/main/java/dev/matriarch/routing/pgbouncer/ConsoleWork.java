@@ -14,6 +14,7 @@ import dev.matriarch.protocol.pooler.ReloadRules.Loaded;
 import dev.matriarch.protocol.pooler.ReloadRules.Observed;
 import dev.matriarch.protocol.pooler.ReloadRules.Schedule;
 import dev.matriarch.protocol.pooler.ReloadRules.Step;
+import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,6 +57,7 @@ final class ConsoleWork implements AutoCloseable {
 
   private Loaded shown = Loaded.NOTHING;
   private Optional<Integer> clients = Optional.empty();
+  private Optional<List<Integer>> blockers = Optional.empty();
   private Schedule schedule = Schedule.NONE;
   private Duration reloadedAt = HostClock.now();
 
@@ -103,7 +105,7 @@ final class ConsoleWork implements AutoCloseable {
         case PoolerAction.Withdraw() -> forget();
         case PoolerAction.CountLogins() -> new PoolerResult.Logins(countLogins());
         case PoolerAction.Pause() -> pause();
-        case PoolerAction.Resume() -> resume();
+        case PoolerAction.Resume() -> endPause();
       };
     } catch (IOException | RuntimeException e) {
       close();
@@ -399,6 +401,30 @@ final class ConsoleWork implements AutoCloseable {
         .error()
         .<PoolerResult>map(PoolerResult.Failed::new)
         .orElseGet(PoolerResult.Done::new);
+  }
+
+  /** An unfinished pause has closed all server connections but those that it waits for. */
+  private PoolerResult endPause() throws IOException {
+    blockers = Optional.empty();
+    if (isPausing) {
+      try {
+        blockers =
+            Optional.of(
+                console().run("SHOW SERVERS", it -> "active".equals(it.get("state"))).stream()
+                    .limit(PoolerReport.BLOCKERS_MAX)
+                    .map(it -> Integer.valueOf(it.getOrDefault("remote_pid", "0")))
+                    .toList());
+      } catch (IOException | NumberFormatException e) {
+        LOG.debug("could not list the connections that held up the pause", e);
+        close();
+      }
+    }
+    return resume();
+  }
+
+  /** See {@link PoolerReport#blockers}. */
+  Optional<List<Integer>> blockers() {
+    return blockers;
   }
 
   private PoolerResult resume() throws IOException {

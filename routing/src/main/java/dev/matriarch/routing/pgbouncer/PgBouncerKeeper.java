@@ -213,6 +213,7 @@ public final class PgBouncerKeeper implements AutoCloseable {
                 state
                     .report()
                     .with(logins.report(socket, settings.databases().values()))
+                    .withBlockers(console.blockers())
                     .withProgram(logins.lastSeen(socket).map(LoginUpkeep.Seen::program));
             if (latest.filter(NodeState::isInMaintenance).isPresent()) {
               report = report.withClients(console.clients());

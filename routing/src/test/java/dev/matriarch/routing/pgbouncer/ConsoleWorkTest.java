@@ -10,6 +10,7 @@ import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerAction;
@@ -514,6 +515,24 @@ class ConsoleWorkTest {
     onConsole("ENABLE unmanaged");
     holds.look(console, Duration.ofMinutes(2));
     assertThat(holds.found()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24"})
+  void aPauseThatIsGivenUpNamesTheBackendsThatHeldItUp(String version) throws Exception {
+    start(version);
+    var client = inTransaction("postgres");
+    Sql.execute(inTransaction("postgres"), "COMMIT");
+    var backend = Sql.rows(client, "SELECT pg_backend_pid()", row -> row.getInt(1));
+    var work = closedLater(work(host, socket));
+
+    assertThat(work.perform(new PoolerAction.Prepare(1, HostClock.now().plusMinutes(1))))
+        .isEqualTo(new PoolerResult.Done());
+    assertThat(work.perform(new PoolerAction.Pause())).isEqualTo(new PoolerResult.Pending());
+    assertThat(work.perform(new PoolerAction.Resume())).isEqualTo(new PoolerResult.Done());
+
+    assertThat(work.blockers()).contains(backend);
+    Sql.execute(inTransaction("postgres"), "COMMIT");
   }
 
   @Test

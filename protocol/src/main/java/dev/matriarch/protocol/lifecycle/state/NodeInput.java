@@ -11,6 +11,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.LoginAnswer;
 import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.OpenTransaction;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WalSpace;
@@ -100,7 +101,7 @@ public sealed interface NodeInput {
   /** PostgreSQL's log gives this reason for a replica's lack of progress. */
   record CauseLogged(Duration now, String cause) implements NodeInput {}
 
-  record TransactionsListed(Duration now, List<String> oldest) implements NodeInput {}
+  record TransactionsListed(Duration now, List<OpenTransaction> oldest) implements NodeInput {}
 
   /** The primary's slots after the checkpoint of a planned stop. */
   record SlotsListed(Duration now, List<ReplicationSlot> slots) implements NodeInput {}

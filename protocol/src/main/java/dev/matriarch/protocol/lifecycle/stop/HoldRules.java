@@ -7,6 +7,7 @@ import dev.matriarch.protocol.lifecycle.state.client.ClientHold.Stage;
 import dev.matriarch.protocol.lifecycle.stop.PlannedStopRules.Verdict;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.OpenTransaction;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.pooler.PoolerReport;
 import java.time.Duration;
@@ -109,14 +110,29 @@ final class HoldRules {
       set(turn, hold.nextAttempt(turn.now.plus(BETWEEN_ATTEMPTS)));
       return new Verdict.Wait();
     }
-    var transactions = turn.plannedStop.orElseThrow().transactions();
+    var transactions = blockers(turn, busy);
     var advice =
         transactions.isEmpty()
             ? "No long transaction was found. Check that pool_mode is transaction, and the load of"
                 + " the hosts."
             : "The oldest transactions: %s. Wait for them, or end them with pg_terminate_backend()."
-                .formatted(String.join("; ", transactions));
+                .formatted(OpenTransaction.describe(transactions));
     return new Verdict.Refuse("%s, in %d attempts. %s".formatted(why, ATTEMPTS, advice));
+  }
+
+  /** A transaction that bypasses PgBouncer holds up no pause, however old it is. */
+  private static List<OpenTransaction> blockers(NodeTurn turn, List<NodeId> busy) {
+    var all = poolers(turn.node(), turn.now);
+    var poolers =
+        busy.stream()
+            .flatMap(it -> all.getOrDefault(it, List.of()).stream())
+            .filter(it -> it.state() == PoolerReport.State.PAUSING)
+            .toList();
+    return turn.plannedStop.orElseThrow().transactions().stream()
+        .filter(open ->
+            poolers.stream()
+                .anyMatch(it -> it.blockers().map(pids -> pids.contains(open.pid())).orElse(true)))
+        .toList();
   }
 
   /** For each member with PostgreSQL; none for one that is unreachable. */

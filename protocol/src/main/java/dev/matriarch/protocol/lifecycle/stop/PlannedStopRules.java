@@ -7,6 +7,7 @@ import dev.matriarch.protocol.lifecycle.state.request.PlannedStop.Cause;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.postgres.OpenTransaction;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
@@ -147,7 +148,7 @@ public final class PlannedStopRules {
     turn.plannedStop = turn.plannedStop.map(it -> it.with(it.checkpoint().orElse(outcome)));
   }
 
-  public static void listed(NodeTurn turn, List<String> transactions) {
+  public static void listed(NodeTurn turn, List<OpenTransaction> transactions) {
     turn.plannedStop = turn.plannedStop.map(it -> it.with(transactions));
   }
 
@@ -170,7 +171,7 @@ public final class PlannedStopRules {
         .filter(it -> !it.isEmpty())
         .map(it ->
             "transactions that were open just before the shutdown, which aborts them: "
-                + String.join("; ", it));
+                + OpenTransaction.describe(it));
   }
 
   /** Ends the preparation, and the pause, of a request that has been answered. */

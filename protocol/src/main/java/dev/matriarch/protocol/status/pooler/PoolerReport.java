@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status.pooler;
 
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -11,6 +12,8 @@ import java.util.Optional;
  * @param program empty until its console has answered
  * @param clients only while the member is in maintenance mode, so that a changing number does not
  *     make every member decide anew all day; empty if the console does not answer
+ * @param blockers the backends that were still in use when its last pause was given up, at most
+ *     {@link #BLOCKERS_MAX}; empty if they are not known
  */
 @RecordBuilder
 public record PoolerReport(
@@ -18,8 +21,11 @@ public record PoolerReport(
     long hold,
     Optional<Logins> logins,
     Optional<Program> program,
-    Optional<Integer> clients)
+    Optional<Integer> clients,
+    Optional<List<Integer>> blockers)
     implements PoolerReportBuilder.With {
+  public static final int BLOCKERS_MAX = 50;
+
   /**
    * What the process offers to drivers.
    *
@@ -37,7 +43,7 @@ public record PoolerReport(
   public record Logins(boolean managed, boolean readsCatalog) {}
 
   public PoolerReport(State state, long hold) {
-    this(state, hold, Optional.empty(), Optional.empty(), Optional.empty());
+    this(state, hold, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   public PoolerReport with(Optional<Logins> known) {

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.postgres.CommitAnswer;
+import dev.matriarch.protocol.postgres.OpenTransaction;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.pooler.Hold;
@@ -22,8 +23,12 @@ import dev.matriarch.protocol.status.pooler.PoolerReport;
 import dev.matriarch.protocol.status.pooler.PoolerReport.State;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The leader a has no PgBouncer of its own; b and c have one. */
 class HoldRulesTest {
@@ -44,9 +49,13 @@ class HoldRulesTest {
   }
 
   private static MemberStatus member(NodeId id, State state, long hold) {
+    return member(id, new PoolerReport(state, hold));
+  }
+
+  private static MemberStatus member(NodeId id, PoolerReport pooler) {
     return Statuses.candidate(new Incarnation(id, 2), new Endpoint(id.value(), 1), "0/9")
         .streaming()
-        .pooler(new PoolerReport(state, hold))
+        .pooler(pooler)
         .build();
   }
 
@@ -90,8 +99,10 @@ class HoldRulesTest {
     assertThat(node.state.clients().hold().orElseThrow().skipped()).contains(C).doesNotContain(B);
   }
 
-  @Test
-  void afterThreeAttemptsTheRestartIsRefusedWithTheOldestTransactions() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void afterThreeAttemptsTheRestartIsRefusedWithTheTransactionsThatHoldUpThePause(
+      boolean areKnown) {
     restart();
     for (var attempt = 1; attempt < 3; attempt++) {
       answer(State.PAUSED, State.PAUSING);
@@ -105,14 +116,20 @@ class HoldRulesTest {
       commits();
     }
     assertThat(node.drain(NodeEffect.ListTransactions.class)).hasSize(2);
-    node.take(new NodeInput.TransactionsListed(node.now, List.of("pid 7, user app, 60 s")));
-    answer(State.PAUSED, State.PAUSING);
+    var open = Stream.of(4, 5, 6, 7).map(it -> new OpenTransaction(it, "60 s")).toList();
+    node.take(new NodeInput.TransactionsListed(node.now, open));
+    var busy =
+        new PoolerReport(State.PAUSING, hold().number())
+            .withBlockers(Optional.of(List.of(7, 8)).filter(_ -> areKnown));
+    node.members(member(B, State.PAUSED, hold().number()), member(C, busy));
     node.pass(SECOND);
     assertThat(node.answers())
         .singleElement()
         .extracting(OperatorAnswer::text)
         .asString()
-        .contains("PgBouncer on c", "pid 7, user app, 60 s");
+        .contains("PgBouncer on c")
+        .contains(
+            areKnown ? "transactions: pid 7, 60 s. Wait" : "pid 6, 60 s; and at least 1 more.");
     assertThat(stops()).isFalse();
     assertThat(node.state.clients().hold()).isEmpty();
     assertThat(PlannedStopRules.drains(node.state)).isFalse();

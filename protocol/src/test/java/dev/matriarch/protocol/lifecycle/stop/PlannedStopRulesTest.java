@@ -22,6 +22,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.OpenTransaction;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
@@ -152,7 +153,9 @@ class PlannedStopRulesTest {
   @Test
   void oldTransactionsAreLoggedAndNamedInTheAnswer() {
     ask(false);
-    node.take(new NodeInput.TransactionsListed(node.now, List.of("pid 7, user app, 60 s")));
+    node.take(
+        new NodeInput.TransactionsListed(
+            node.now, List.of(new OpenTransaction(7, "user app, 60 s"))));
     node.take(new NodeInput.CheckpointEnded(node.now, true));
     node.passDrain();
     assertThat(node.drain(NodeEffect.Log.class))

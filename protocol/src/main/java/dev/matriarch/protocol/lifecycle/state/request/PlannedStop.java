@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle.state.request;
 
+import dev.matriarch.protocol.postgres.OpenTransaction;
 import dev.matriarch.protocol.postgres.Outcome;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
@@ -11,7 +12,7 @@ import java.util.Optional;
  *
  * @param checkpoint the one that runs while clients still write; empty until it has ended
  * @param checkpointUntil when the wait for the checkpoint ends
- * @param transactions the old ones that were last found, described for the operator
+ * @param transactions the old ones that were last found, oldest first
  * @param drainedAt when the load balancers will have stopped sending new sessions; empty while the
  *     primary still takes them
  */
@@ -20,7 +21,7 @@ public record PlannedStop(
     Cause cause,
     Optional<Outcome> checkpoint,
     Duration checkpointUntil,
-    List<String> transactions,
+    List<OpenTransaction> transactions,
     Optional<Duration> drainedAt)
     implements PlannedStopBuilder.With {
   public static final Outcome.Failed LATE_CHECKPOINT =
@@ -50,7 +51,7 @@ public record PlannedStop(
     return withCheckpoint(Optional.of(ended));
   }
 
-  public PlannedStop with(List<String> oldest) {
+  public PlannedStop with(List<OpenTransaction> oldest) {
     return withTransactions(oldest);
   }
 

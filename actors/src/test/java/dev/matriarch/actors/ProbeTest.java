@@ -209,14 +209,15 @@ class ProbeTest {
     assertThat(look(others)).as("of an earlier day").isInstanceOf(Seen.Down.class);
     done(host.postgres.promotionFile().write(1));
 
-    assertThat(look(others)).isEqualTo(new Seen.NoData(true));
-    assertThat(look(own)).as("it stays so").isEqualTo(new Seen.NoData(true));
+    var promoted = new Seen.NoData(true, false, false, true);
+    assertThat(look(others)).isEqualTo(promoted);
+    assertThat(look(own)).as("it stays so").isEqualTo(promoted);
     assertThat(host.postgres.resources().mark().isOf(RebuildMark.Work.DISOWNED)).isTrue();
     assertThat(host.dataDir().resolve("PG_VERSION")).exists();
 
     var accepted =
         new RecordChange.Replace(7, "1", 15, 2, List.of(host.name())).apply(record(others));
-    assertThat(look(accepted)).as("other data was accepted").isEqualTo(new Seen.NoData(true));
+    assertThat(look(accepted)).as("other data was accepted").isEqualTo(promoted);
     host.postgres.generationFile().write(7);
     assertThat(look(accepted)).isInstanceOf(Seen.Down.class);
     assertThat(host.postgres.resources().mark().isSet()).isFalse();

@@ -334,7 +334,11 @@ public final class Probe {
     var toRestore =
         !(host.agent().bootstrap().method() instanceof BootstrapMethod.InitDb)
             && !host.resources().mark().isOf(RebuildMark.Work.RESTORED);
-    return new Seen.NoData(remains, toRestore, !host.agent().scripts().withoutLeader().isEmpty());
+    return new Seen.NoData(
+        remains,
+        toRestore,
+        !host.agent().scripts().withoutLeader().isEmpty(),
+        remains && host.resources().mark().isOf(RebuildMark.Work.DISOWNED));
   }
 
   private Seen down(ControlData control, Shutdown shutdown, Optional<ClusterRecord> record) {
@@ -363,7 +367,7 @@ public final class Probe {
               + " moved aside and the member reinitialized from the leader.",
           host.dataDir(),
           newest.timeline());
-      return new Seen.NoData(true);
+      return new Seen.NoData(true, false, false, true);
     } catch (IOException e) {
       return unusable("could not mark the data directory for reinitialization: " + e);
     }

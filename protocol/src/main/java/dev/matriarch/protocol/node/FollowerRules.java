@@ -37,11 +37,9 @@ final class FollowerRules {
           goal.source().ready()
               ? new Decision.Clone(source, true, HaPolicy.REPLACED)
               : unready(source);
-      case Empty(var remains, _, _) ->
+      case Empty empty ->
           goal.source().ready() && goal.record().systemIdentifier().isPresent()
-              ? new Decision.Clone(
-                  source,
-                  remains ? "the previous attempt did not finish" : "the data directory is empty")
+              ? new Decision.Clone(source, whyCloned(empty))
               : new Stay(
                   "the data directory is empty; waiting for the leader " + source + " to be ready");
       case Unusable(var reason, _) -> new Stay(reason);
@@ -65,6 +63,13 @@ final class FollowerRules {
       case Unresponsive(_, var primary, _) ->
           primary ? primaryBehind(view, goal) : new Stay("PostgreSQL does not respond");
     };
+  }
+
+  private static String whyCloned(Empty empty) {
+    if (empty.wasPromoted()) {
+      return "its data ran as primary without an election, as after a manual promotion";
+    }
+    return empty.remains() ? "the previous attempt did not finish" : "the data directory is empty";
   }
 
   private static Decision primaryBehind(HaView view, Goal.Standby goal) {

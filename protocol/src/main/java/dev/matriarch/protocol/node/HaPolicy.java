@@ -229,7 +229,7 @@ public final class HaPolicy {
     return switch (view.instance()) {
       case Unobserved _ -> new Stay(LOOKING);
       case Absent _ -> new ReleaseLease(Optional.empty(), "a witness cannot lead");
-      case Empty(_, var toRestore, _) -> emptyWithLease(record, toRestore);
+      case Empty(_, var toRestore, _, _) -> emptyWithLease(record, toRestore);
       case Unusable(var reason, _) -> new ReleaseLease(Optional.empty(), reason);
       case Stopped stopped -> stoppedWithLease(view, record, stopped);
       case Killed _ -> new ReleaseLease(view.successor(), KILLED_CAUSE);
@@ -351,7 +351,7 @@ public final class HaPolicy {
     return switch (view.instance()) {
       case Unobserved _ -> new Stay(LOOKING);
       case Absent _ -> new Stay("this member is a witness; the cluster has no leader");
-      case Empty(_, _, var hasBackup)
+      case Empty(_, _, var hasBackup, _)
           when hasBackup && known.flatMap(ClusterRecord::systemIdentifier).isPresent() ->
           new Decision.CloneFromBackup(
               "the data directory is empty, and the cluster has no leader");

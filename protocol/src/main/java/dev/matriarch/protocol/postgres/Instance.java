@@ -65,8 +65,14 @@ public sealed interface Instance {
    * @param remains an unfinished clone, rewind or initdb has left files, which must be moved aside
    * @param toRestore a custom bootstrap method is configured, and has not filled the directory yet
    * @param hasBackup a replica method can fill the directory without a leader
+   * @param wasPromoted the remains are complete, but ran as primary without an election
    */
-  record Empty(boolean remains, boolean toRestore, boolean hasBackup) implements Instance {
+  record Empty(boolean remains, boolean toRestore, boolean hasBackup, boolean wasPromoted)
+      implements Instance {
+    public Empty(boolean remains, boolean toRestore, boolean hasBackup) {
+      this(remains, toRestore, hasBackup, false);
+    }
+
     /** An empty directory without a custom bootstrap method or a backup. */
     public Empty(boolean remains) {
       this(remains, false, false);

@@ -115,10 +115,14 @@ public record Observation(
     /**
      * No usable data.
      *
-     * @param toRestore and {@code hasBackup}: see {@link
-     *     dev.matriarch.protocol.postgres.Instance.Empty}
+     * @param toRestore and the others: see {@link dev.matriarch.protocol.postgres.Instance.Empty}
      */
-    record NoData(boolean remains, boolean toRestore, boolean hasBackup) implements Seen {
+    record NoData(boolean remains, boolean toRestore, boolean hasBackup, boolean wasPromoted)
+        implements Seen {
+      public NoData(boolean remains, boolean toRestore, boolean hasBackup) {
+        this(remains, toRestore, hasBackup, false);
+      }
+
       public NoData(boolean remains) {
         this(remains, false, false);
       }

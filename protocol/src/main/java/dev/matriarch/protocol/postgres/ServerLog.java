@@ -38,6 +38,9 @@ public final class ServerLog {
           "could not open configuration|syntax error in file|unrecognized configuration"
               + " parameter|invalid value for parameter");
 
+  private static final Pattern UNREADABLE_WAL =
+      Pattern.compile("could not read from (log|WAL) segment");
+
   /**
    * These are shown only if there is nothing better. The end of valid WAL may look like this too.
    */
@@ -45,7 +48,8 @@ public final class ServerLog {
       Pattern.compile(
           "configuration file .* contains errors|incorrect resource manager|record with incorrect"
               + " prev-link|invalid (magic number|resource manager)|startup process .* by signal"
-              + "|could not read from (log|WAL) segment");
+              + "|"
+              + UNREADABLE_WAL.pattern());
 
   private static final Pattern OF_SESSION =
       Pattern.compile(
@@ -107,6 +111,14 @@ public final class ServerLog {
    */
   public static boolean showsHostObstacle(String failure) {
     return HOST_OBSTACLE.matcher(failure).find();
+  }
+
+  /**
+   * Whether a {@link #cause} is a WAL file that is too short, as after a power loss, or unreadable.
+   * Streaming does not repair that, but it may be the disk's fault.
+   */
+  public static boolean showsUnreadableWal(String cause) {
+    return UNREADABLE_WAL.matcher(cause).lookingAt();
   }
 
   /** Whether a {@link #cause} says that the next WAL record does not continue the replayed WAL. */

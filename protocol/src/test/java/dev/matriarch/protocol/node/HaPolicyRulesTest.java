@@ -122,7 +122,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
           case Decision.Clone _, Decision.Rewind _ ->
               view.goal() instanceof Goal.Standby goal && goal.source().ready();
           case Decision.CloneFromBackup _ ->
-              view.instance() instanceof Instance.Empty(_, _, var hasBackup)
+              view.instance() instanceof Instance.Empty(_, _, var hasBackup, _)
                   && hasBackup
                   && view.lease() instanceof LeaseView.Vacant(var known)
                   && known.flatMap(ClusterRecord::systemIdentifier).isPresent();

@@ -164,13 +164,14 @@ public final class StallRules {
                 .map("; PostgreSQL reports: "::concat)
                 .orElse("")
             + ". "
-            + cause.map(it -> advice(node, it)).orElseGet(() -> advice(node))
-            + (node.holdsLease() || cause.filter(ServerLog::showsDamage).isEmpty()
-                ? ""
-                : ". If its data is unusable, run: matriarch reinit " + node.self()));
+            + cause.map(it -> advice(node, it)).orElseGet(() -> advice(node)));
   }
 
   private static String advice(NodeState node, String cause) {
+    if (!node.holdsLease()
+        && (ServerLog.showsDamage(cause) || ServerLog.showsUnreadableWal(cause))) {
+      return "Check its disk. To replace its data, run: matriarch reinit " + node.self();
+    }
     return ServerLog.showsOtherWal(cause) && !node.holdsLease()
         ? "Its WAL may differ from the leader's. Before you reinitialize it, see \"Standby is ahead"
             + " of the leader\" in the manual"

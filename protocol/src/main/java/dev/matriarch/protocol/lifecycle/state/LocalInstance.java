@@ -32,8 +32,8 @@ record LocalInstance(NodeState node, Duration now) {
 
   private Instance instance(Observation.Seen seen) {
     return switch (seen) {
-      case Observation.Seen.NoData(var remains, var toRestore, var hasBackup) ->
-          new Instance.Empty(remains, toRestore, hasBackup);
+      case Observation.Seen.NoData(var remains, var toRestore, var hasBackup, var wasPromoted) ->
+          new Instance.Empty(remains, toRestore, hasBackup, wasPromoted);
       case Observation.Seen.Unusable(var reason, var mayRun) ->
           new Instance.Unusable(reason, mayRun);
       // It is moved aside for a copy, like the remains of a failed one.

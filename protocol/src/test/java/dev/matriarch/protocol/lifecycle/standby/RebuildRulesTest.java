@@ -121,6 +121,16 @@ class RebuildRulesTest {
   }
 
   @Test
+  void theCloneAfterAManualPromotionSaysSo() {
+    node.members(LEADER, replaying(0));
+    node.lease(new LeaseView.Theirs(B, record(A, B, C)));
+
+    node.see(new Observation.Seen.NoData(true, false, false, true));
+
+    assertThat(node.state.work().rebuilding().orElseThrow().because()).contains("manual promotion");
+  }
+
+  @Test
   void withOnlyAWitnessBesideTheLeaderNothingWaits() {
     diverge(Rejoin.REWIND, record(A, B), Statuses.of(C));
 

@@ -26,6 +26,9 @@ class StallRulesTest {
   private static final NodeId B = DrivenNode.B;
   private static final Observation.Seen DOWN = Samples.down(Instance.Shutdown.STANDBY);
   private static final String DAMAGE = "could not locate a valid checkpoint record";
+  private static final String EMPTY_WAL_FILE =
+      "could not read from WAL segment 000000010000000000000003, LSN 0/3000000, offset 0: read 0 of"
+          + " 8192";
 
   private final DrivenNode node = DrivenNode.undecided();
 
@@ -45,6 +48,8 @@ class StallRulesTest {
     assertThat(trouble()).contains("PostgreSQL reports: something new").doesNotContain("reinit");
     node.take(new NodeInput.CauseLogged(node.now, DAMAGE));
     assertThat(trouble()).contains("matriarch reinit a");
+    node.take(new NodeInput.CauseLogged(node.now, EMPTY_WAL_FILE));
+    assertThat(trouble()).contains("matriarch reinit a").doesNotContain("Fix the cause");
     stays(Samples.streaming(Samples.TIMELINE), 600);
     assertThat(trouble()).isEmpty();
   }

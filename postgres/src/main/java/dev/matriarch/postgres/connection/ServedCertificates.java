@@ -32,12 +32,22 @@ public final class ServedCertificates {
       }
       var factory = new NonValidatingFactory("");
       try (var tls = (SSLSocket) factory.createSocket(socket, server.host(), server.port(), true)) {
-        return Stream.of(tls.getSession().getPeerCertificates())
-            .map(X509Certificate.class::cast)
-            .toList();
+        var served = tls.getSession().getPeerCertificates();
+        endQuietly(tls);
+        return Stream.of(served).map(X509Certificate.class::cast).toList();
       }
     } catch (IOException | GeneralSecurityException _) {
       return List.of();
+    }
+  }
+
+  /** A plain close also sends the alert "user_canceled", which PostgreSQL may log as a reset. */
+  private static void endQuietly(SSLSocket tls) {
+    try {
+      tls.shutdownOutput();
+      var _ = tls.getInputStream().read();
+    } catch (IOException _) {
+      // The certificates are known, also if the server then demands one of the client.
     }
   }
 }

@@ -79,6 +79,21 @@ class TlsOptionsTest {
     host.close();
   }
 
+  @Test
+  void readingTheServersCertificateLeavesNothingInItsLog() throws Exception {
+    var log = host.postgres.resources().guardian().serverLog();
+    var before = Files.readString(log).length();
+
+    for (var i = 0; i < 5; i++) {
+      assertThat(ServedCertificates.of(host.endpoint())).isNotEmpty();
+    }
+
+    host.execute("DO $$ BEGIN RAISE LOG 'after the probes'; END $$");
+    assertThat(Files.readString(log).substring(before))
+        .contains("after the probes")
+        .doesNotContain("could not");
+  }
+
   /** The result is {@code tls}, {@code plain}, or part of the agent's message where both fail. */
   @ParameterizedTest
   @CsvSource(

@@ -222,11 +222,15 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
   }
 
   /** The name sorts before the operator's {@code override.conf}, which therefore wins. */
-  private void restartAfterCrash() {
+  private void restartAfterCrash(boolean isSetUp) {
     var dropIn = plan.etc("systemd/system/" + UNIT + ".d/matriarch-restart.conf");
     var current = HostPlan.ask("systemctl", "show", "--value", "-p", "Restart", UNIT).orElse("no");
     if (current.equals("no") && Files.notExists(dropIn)) {
-      plan.reportRepair("%s now restarts after a crash, as set in %s.".formatted(UNIT, dropIn));
+      if (isSetUp) {
+        plan.reportRepair("%s now restarts after a crash, as set in %s.".formatted(UNIT, dropIn));
+      } else {
+        plan.announce("%s will restart after a crash, as set in %s.".formatted(UNIT, dropIn));
+      }
       addToUnit("conf/pgbouncer-restart.conf", dropIn);
     }
   }
@@ -249,7 +253,7 @@ record PgBouncerSetup(HostPlan plan, AgentSettings settings, DynamicSettings dyn
   }
 
   private void start(Path file, String current, String wanted, boolean replacesMember) {
-    restartAfterCrash();
+    restartAfterCrash(isSetUp(current));
     create(included());
     create(LoginFiles.of(settings).settings());
     if (!wanted.equals(current)) {

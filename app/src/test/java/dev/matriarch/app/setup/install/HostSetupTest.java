@@ -132,7 +132,9 @@ class HostSetupTest {
 
   @Test
   void pgBouncerIsSetUpOnceAndThenOnlyItsPortChanges() {
-    assertThat(install("pgbouncer: {socket: /run/postgresql/.s.PGSQL.6432}").obstacles()).isEmpty();
+    var first = install("pgbouncer: {socket: /run/postgresql/.s.PGSQL.6432}");
+    assertThat(first.obstacles()).isEmpty();
+    assertThat(first.repairs()).as("nothing was broken on a new host").isEmpty();
     write(INI, "; edited\n" + PrivateFiles.read(root.resolve(INI)));
     install("pgbouncer: {socket: /run/postgresql/.s.PGSQL.6433}");
     install("pgbouncer: {socket: /run/postgresql/.s.PGSQL.6433}");

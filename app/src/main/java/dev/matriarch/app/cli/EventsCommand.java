@@ -11,6 +11,7 @@ import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.app.table.FormatOption;
 import dev.matriarch.app.table.OutputFormat;
 import dev.matriarch.app.table.Table;
+import dev.matriarch.app.table.TextTable;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.status.text.RequestText;
@@ -25,7 +26,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -58,7 +58,7 @@ public final class EventsCommand extends ClusterCommand {
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /** One long message must not widen the whole table. */
-  private static final Pattern FULL_LINE = Pattern.compile("(?=.{71})(.{1,70}) ");
+  private static final int DETAILS_WIDTH = 70;
 
   @Mixin private final FormatOption format = new FormatOption();
   @Mixin private final ClusterName clusterName = new ClusterName();
@@ -156,7 +156,7 @@ public final class EventsCommand extends ClusterCommand {
             event.get("member"),
             event.get("severity"),
             event.fields().getOrDefault("code", event.get("kind")),
-            FULL_LINE.matcher(details).replaceAll("$1\n"));
+            TextTable.wrapped(details, DETAILS_WIDTH));
     var row = new LinkedHashMap<String, JsonNode>();
     for (var column = 0; column < COLUMNS.size(); column++) {
       row.put(COLUMNS.get(column), TextNode.valueOf(cells.get(column)));

@@ -29,8 +29,8 @@ public final class HistoryCommand extends ClusterCommand {
   @Option(
       names = {"-e", "--extended"},
       description =
-          "Also show the kind of each failover, the time until writes were accepted and the"
-              + " duration of each phase (in milliseconds), and how the loss of the leader was"
+          "Also show the kind and the old leader of each failover, the time until writes were"
+              + " accepted and the duration of each phase, and how the loss of the leader was"
               + " detected.")
   private boolean extended;
 

@@ -58,11 +58,13 @@ public final class ListCommand extends ClusterCommand {
     var cluster = TargetCluster.cluster(agents, scopes);
     var shown = site.map(it -> onSite(cluster, it)).orElse(cluster);
     var table =
-        dialect().isPatroni()
-                && format.get() != OutputFormat.PRETTY
-                && format.get() != OutputFormat.TSV
-            ? MemberListing.withOldLag(shown, extended, format.get())
-            : MemberListing.list(shown, extended, format.get());
+        switch (format.get()) {
+          case PRETTY, TSV -> MemberListing.list(shown, extended, format.get());
+          case JSON, YAML, YML ->
+              dialect().isPatroni()
+                  ? MemberListing.withOldLag(shown, extended, format.get())
+                  : MemberListing.withFooter(shown, extended, format.get());
+        };
     var text = new StringBuilder(table.render(format.get(), MemberListing.title(cluster)));
     if (format.get() == OutputFormat.PRETTY) {
       if (dialect().isPatroni()) {

@@ -105,7 +105,7 @@ public final class RestartCommand extends ChangeCommand {
         EachMember.requireAll("scheduled", chosen, schedule(agents, chosen, later.get()));
       } else if (rolling) {
         RollingRestart.run(agents, out(), order, cluster, chosen);
-        MemberListing.print(agents.cluster(), dialect(), out());
+        MemberListing.printAfterPromotion(agents.cluster(), out());
       } else {
         EachMember.requireAll("restarted", chosen, restart(chosen, order));
       }

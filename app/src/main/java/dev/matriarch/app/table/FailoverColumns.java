@@ -13,11 +13,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Adds the details of each failover to the table of {@code history}. */
 public final class FailoverColumns {
   /** For each column, the JSON pointer into an entry of {@code /failovers}. */
   private static final SequencedMap<String, String> POINTERS = pointers();
+
+  private static final int REASON_WIDTH = 50;
 
   private FailoverColumns() {}
 
@@ -29,6 +33,7 @@ public final class FailoverColumns {
       pointers.put(capitalized(phase.text()), "/phases_ms/" + phase.text());
     }
     pointers.put("Evidence", "/evidence");
+    pointers.put("Old Leader", "/from");
     return pointers;
   }
 
@@ -42,9 +47,8 @@ public final class FailoverColumns {
     var courses = new HashMap<Integer, JsonNode>();
     for (var failovers : told) {
       for (var it : failovers) {
-        if (it.has("kind")) {
-          courses.putIfAbsent(it.path("ended_timeline").asInt(), it);
-        }
+        courses.merge(
+            it.path("ended_timeline").asInt(), it, (one, other) -> one.has("kind") ? one : other);
       }
     }
     var columns = new ArrayList<>(history.columns());
@@ -60,25 +64,50 @@ public final class FailoverColumns {
     return new Table(columns, rows);
   }
 
-  /** Replaces the machine-readable values with their {@link DisplayText}. */
+  /** Words the reason, and moves the additional columns into it: they would not fit a terminal. */
   public static Table forPeople(Table history) {
+    var isExtended = history.columns().containsAll(POINTERS.keySet());
     var rows = new ArrayList<SequencedMap<String, JsonNode>>();
     for (var entry : history.rows()) {
-      var row = new LinkedHashMap<String, JsonNode>();
-      entry.forEach((column, value) -> row.put(header(column), value));
-      var cause = Optional.ofNullable(row.get("Reason")).map(JsonNode::asText).orElse("");
+      var row = new LinkedHashMap<>(entry);
       row.computeIfPresent(
-          "Kind", (_, it) -> TextNode.valueOf(Failover.displayedKind(it.asText(), cause)));
-      row.computeIfPresent("Reason", (_, it) -> TextNode.valueOf(DisplayText.cause(it.asText())));
+          "Reason",
+          (_, it) ->
+              TextNode.valueOf(
+                  isExtended ? details(it.asText(), entry) : DisplayText.cause(it.asText())));
       rows.add(row);
     }
-    return new Table(history.columns().stream().map(FailoverColumns::header).toList(), rows);
+    return new Table(
+        history.columns().stream().filter(it -> !POINTERS.containsKey(it)).toList(), rows);
   }
 
-  private static String header(String column) {
-    var phase = column.toLowerCase(Locale.ROOT);
-    var shown = DisplayText.phase(phase);
-    return shown.equals(phase) ? column : capitalized(shown);
+  private static String details(String cause, Map<String, JsonNode> row) {
+    var change =
+        Stream.of(
+                cell(row, "Kind").map(it -> Failover.displayedKind(it, cause)),
+                cell(row, "Old Leader").map("from "::concat))
+            .flatMap(Optional::stream)
+            .collect(Collectors.joining(" "));
+    var lines = new ArrayList<String>();
+    lines.add(
+        TextTable.wrapped(
+            (change.isEmpty() ? "" : change + ": ")
+                + DisplayText.cause(cause)
+                + cell(row, "Evidence").map(" (%s)"::formatted).orElse(""),
+            REASON_WIDTH));
+    for (var phase : FailoverPhase.values()) {
+      cell(row, capitalized(phase.text()))
+          .map(it -> "  %-13s %6s ms".formatted(DisplayText.phase(phase.text()), it))
+          .ifPresent(lines::add);
+      if (phase == FailoverPhase.PROMOTED) {
+        cell(row, "Until Writable").map("until writable  %6s ms"::formatted).ifPresent(lines::add);
+      }
+    }
+    return String.join("\n", lines);
+  }
+
+  private static Optional<String> cell(Map<String, JsonNode> row, String column) {
+    return Optional.ofNullable(row.get(column)).map(JsonNode::asText).filter(it -> !it.isEmpty());
   }
 
   private static String capitalized(String word) {

@@ -53,6 +53,34 @@ public final class MemberListing {
     return listing.rows(rows, extended);
   }
 
+  /**
+   * As {@link #list}, and with what the table has in its {@link #footer}. Each row has the
+   * conditions of its member and of the whole cluster; the leader's has the forecast and the
+   * backup.
+   */
+  public static Table withFooter(ClusterReport cluster, boolean extended, OutputFormat format) {
+    var table = list(cluster, extended, format);
+    for (var index = 0; index < table.rows().size(); index++) {
+      var member = cluster.members().get(index);
+      var row = table.rows().get(index);
+      var conditions =
+          cluster
+              .conditions()
+              .map(all ->
+                  all.stream()
+                      .filter(it -> it.member().stream().allMatch(member.name()::equals))
+                      .toList());
+      copy(conditions, row, "Conditions");
+      if (member.leads()) {
+        copy(cluster.ifLeaderLost(), row, "Forecast");
+        copy(member.backup(), row, "Backup");
+      }
+    }
+    var columns = new ArrayList<>(table.columns());
+    columns.addAll(List.of("Conditions", "Forecast", "Backup"));
+    return new Table(columns, table.rows());
+  }
+
   /** As {@link #list}, and with the key by which Patroni up to 4.0 reports the lag. */
   public static Table withOldLag(ClusterReport cluster, boolean extended, OutputFormat format) {
     var table = list(cluster, extended, format);
@@ -77,8 +105,9 @@ public final class MemberListing {
   }
 
   /**
-   * For the moment after a planned change of the leader. The conditions and the failover forecast
-   * are left out: they would be about standbys that are still connecting to the new leader.
+   * For the moment after a planned change of the leader, or a rolling restart. The conditions and
+   * the failover forecast are left out: they would be about standbys that are still connecting to
+   * the leader.
    */
   public static void printAfterPromotion(ClusterReport cluster, PrintWriter out) {
     print(cluster, Dialect.PATRONICTL, out);
@@ -136,6 +165,12 @@ public final class MemberListing {
     row.put("Member", TextNode.valueOf(name));
     row.put("Host", TextNode.valueOf(host(member)));
     copy(member.site(), row, "Site");
+    if (member.isWitness() && member.state().equals("stopped") && format == OutputFormat.PRETTY) {
+      row.put("Role", TextNode.valueOf("Witness"));
+      row.put("State", TextNode.valueOf("running"));
+      copy(Optional.of(member.tags()).filter(it -> !it.isEmpty()), row, "Tags");
+      return row;
+    }
     row.put("Role", TextNode.valueOf(titled(member.role())));
     row.put(
         "State",

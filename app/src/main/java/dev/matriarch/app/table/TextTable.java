@@ -25,6 +25,11 @@ public record TextTable(String title, List<Column> columns, List<List<String>> r
     });
   }
 
+  /** Breaks a cell's text at spaces. A longer word stays whole. */
+  public static String wrapped(String text, int width) {
+    return text.replaceAll("(?=.{%d})(.{1,%d}) ".formatted(width + 1, width), "$1\n");
+  }
+
   /** The lines of the table, without a line end after the last. */
   public String render() {
     var widths = IntStream.range(0, columns.size()).map(this::width).toArray();

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.protocol.golden.Golden;
 import java.io.IOException;
 import java.time.LocalDateTime;
@@ -70,6 +71,34 @@ final class OutputTest {
     assertThat(invoked.err()).isEmpty();
     assertThat(invoked.status()).isZero();
     Golden.check(golden, invoked.out());
+  }
+
+  @Test
+  void scriptsGetWhatIsBelowTheTableAndPeopleSeeAWitness() throws IOException {
+    var cluster =
+        """
+        {"scope": "main", "members": [
+          {"name": "a", "role": "leader", "state": "running", "host": "h", "backup": {"text": "none"}},
+          {"name": "w", "role": "replica", "state": "stopped", "receive_lsn": "unknown"}],
+         "if_leader_lost": {"text": "no failover"},
+         "conditions": [{"code": "paused", "severity": "warning", "text": "is paused"},
+          {"code": "no_vote", "severity": "warning", "member": "w", "text": "has no vote"}]}
+        """;
+    try (var other = RecordedAgent.start(Map.of("/cluster", cluster))) {
+      var rows =
+          new ObjectMapper()
+              .readTree(Invoked.run("list", "-f", "json", "--url", other.url()).out());
+
+      assertThat(rows.at("/0/Conditions").findValuesAsText("code")).containsExactly("paused");
+      assertThat(rows.at("/1/Conditions").findValuesAsText("code"))
+          .containsExactly("paused", "no_vote");
+      assertThat(rows.at("/0/Forecast/text").asText()).isEqualTo("no failover");
+      assertThat(rows.at("/0/Backup/text").asText()).isEqualTo("none");
+      assertThat(rows.at("/1/State").asText()).isEqualTo("stopped");
+      assertThat(Invoked.run("list", "--url", other.url()).out())
+          .containsPattern("Witness +\\| running")
+          .doesNotContain("stopped", "unknown");
+    }
   }
 
   @Test

@@ -221,9 +221,15 @@ final class RestartTest {
   @Test
   void aRollingRestartEndsWithASwitchover() throws IOException {
     try (var agent = agent(Map.of())) {
+      var settling =
+          """
+          {"conditions": [{"code": "no_failover_candidate", "severity": "warning", "text": "soon"}],
+          """;
+      agent.after("/switchover", Map.of("/cluster", leads(2).replaceFirst("\\{", settling)));
       var invoked = run(agent, "restart", "--rolling", "--force");
 
       assertThat(invoked.err()).isEmpty();
+      assertThat(invoked.out().strip()).endsWith("-+");
       assertThat(invoked.out())
           .contains(
               """

@@ -80,7 +80,7 @@ public final class RollingRestartRules {
   public static Optional<String> notRecovered(ClusterReport before, ClusterReport now) {
     return healthProblem(now)
         .or(() ->
-            Optional.of("there are fewer synchronous standbys than before the restart")
+            Optional.of("a standby is not synchronous again yet")
                 .filter(_ -> synchronous(now) < synchronous(before)));
   }
 

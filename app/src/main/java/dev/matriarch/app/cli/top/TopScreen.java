@@ -122,7 +122,7 @@ final class TopScreen {
           (isChosen ? REVERSED : "") + (it.leads() ? BOLD : "") + color(health),
           form.formatted(
               name,
-              it.role().replace('_', ' '),
+              it.isWitness() ? "witness" : it.role().replace('_', ' '),
               health.path("state").asText(DisplayText.memberState(it.state())),
               it.timeline().map(String::valueOf).orElse(""),
               it.receiveLag().orElse("") instanceof Number lag ? bytes(lag.longValue()) : "",

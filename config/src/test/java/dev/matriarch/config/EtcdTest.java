@@ -71,7 +71,8 @@ class EtcdTest {
                 false,
                 Optional.empty(),
                 Optional.empty(),
-                Optional.empty()));
+                Optional.empty(),
+                EtcdSettings.Verification.FULL));
     assertThat(reading.settings().orElseThrow().cluster().members())
         .containsOnlyKeys(new NodeId("node1"));
   }
@@ -177,8 +178,8 @@ class EtcdTest {
     assertThat(read("etcd3: {host: a}" + dcs).findings().warnings()).isEmpty();
     assertThat(read("cluster: {members: {node1: 10.0.0.1}}" + dcs).findings().warnings())
         .contains(
-            "these keys are not needed and have no effect: bootstrap.dcs.retry_timeout,"
-                + " bootstrap.dcs.failsafe_mode");
+            "these keys are not needed and have no effect: bootstrap.dcs.failsafe_mode,"
+                + " bootstrap.dcs.retry_timeout");
   }
 
   @Test

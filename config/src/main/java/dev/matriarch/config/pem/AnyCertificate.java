@@ -5,8 +5,8 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** {@code --insecure}: accepts any certificate for any host. */
-final class AnyCertificate extends X509ExtendedTrustManager {
+/** Accepts any certificate for any host. */
+public final class AnyCertificate extends X509ExtendedTrustManager {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String exchange) {}
 

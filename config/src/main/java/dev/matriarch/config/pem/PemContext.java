@@ -111,11 +111,11 @@ public final class PemContext {
   }
 
   /** Trusts the CAs in Java's default trust store. */
-  public static TrustManager trustOfJava() {
+  public static X509TrustManager trustOfJava() {
     try {
       var factory = TrustManagerFactory.getInstance("PKIX");
       factory.init((KeyStore) null);
-      return factory.getTrustManagers()[0];
+      return (X509TrustManager) factory.getTrustManagers()[0];
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("could not load Java's default CA certificates", e);
     }

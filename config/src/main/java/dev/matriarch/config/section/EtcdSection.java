@@ -4,7 +4,9 @@ import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.config.settings.EtcdSettings.Certificate;
 import dev.matriarch.config.settings.EtcdSettings.Domain;
 import dev.matriarch.config.settings.EtcdSettings.Login;
+import dev.matriarch.config.settings.EtcdSettings.Verification;
 import dev.matriarch.config.yaml.PasswordKeys;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Sequence;
@@ -20,6 +22,7 @@ import java.util.regex.Pattern;
 /** Reads {@code etcd3}: the etcd that keeps the lease of a cluster. */
 public final class EtcdSection {
   private static final int PORT = 2379;
+  private static final String COMMON_NAME = "hostname_checks_common_name";
   private static final Pattern ADDRESS =
       Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[A-Za-z0-9.-]+)(?::(\\d{1,5}))?");
 
@@ -106,9 +109,23 @@ public final class EtcdSection {
             through,
             login,
             file("cacert"),
-            certificate);
-    section.finish(Map.of());
+            certificate,
+            verification());
+    section.finish(
+        Map.of(COMMON_NAME, "a certificate without DNS names is matched by its common name"));
     return Optional.of(settings);
+  }
+
+  private Verification verification() {
+    // Java's own behavior is that of true.
+    if (section.textAt(COMMON_NAME).flatMap(Quantity::truth).orElse(true)) {
+      var _ = section.flag(COMMON_NAME);
+    }
+    var checksName = section.flag("verify_hostname").orElse(true);
+    if (!section.flag("verify").orElse(true)) {
+      return Verification.NONE;
+    }
+    return checksName ? Verification.FULL : Verification.CHAIN;
   }
 
   private boolean isMentioned(String... keys) {

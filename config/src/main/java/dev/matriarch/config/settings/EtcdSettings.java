@@ -28,7 +28,8 @@ public record EtcdSettings(
     boolean throughProxies,
     Optional<Login> login,
     Optional<Path> caFile,
-    Optional<Certificate> certificate)
+    Optional<Certificate> certificate,
+    Verification verification)
     implements EtcdSettingsBuilder.With {
 
   public EtcdSettings {
@@ -58,6 +59,14 @@ public record EtcdSettings(
     public String toString() {
       return "Login[username=%s, password=***]".formatted(username);
     }
+  }
+
+  /** What is checked of etcd's certificate. */
+  public enum Verification {
+    FULL,
+    /** Its CA, but not the host name. */
+    CHAIN,
+    NONE
   }
 
   /** PEM files; they may be the same. */

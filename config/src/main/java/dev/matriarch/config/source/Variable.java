@@ -78,7 +78,7 @@ public record Variable(String name, String path, Form form) {
   }
 
   private static boolean isList(String text) {
-    return text.strip().startsWith("-") || text.contains("[");
+    return text.strip().startsWith("-") || text.strip().startsWith("[");
   }
 
   private static Sequence lines(String text) {

@@ -6,6 +6,7 @@ import dev.matriarch.config.Loading;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult.Invalid;
 import dev.matriarch.config.SettingsResult.Loaded;
+import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
@@ -57,6 +58,24 @@ class VariablesTest {
 
   private static Loaded loaded(ConfigurationSource source) {
     return Loading.loaded(SettingsLoader.load(source));
+  }
+
+  @Test
+  void aListMayHaveIpv6AddressesInQuotes() {
+    var source =
+        variables(
+            Map.of(
+                "PATRONI_CLUSTER_MEMBERS", "",
+                "PATRONI_CLUSTER_CONNECT_ADDRESS", "pg2:7400",
+                "PATRONI_ETCD3_HOSTS", "'[::1]:2379','[::1]:2380'",
+                "PATRONI_ETCD3_VERIFY_HOSTNAME", "off"));
+
+    var etcd = loaded(source).settings().store().orElseThrow();
+
+    assertThat(etcd.members())
+        .map(Object::toString)
+        .containsExactly("http://[::1]:2379", "http://[::1]:2380");
+    assertThat(etcd.verification()).isEqualTo(EtcdSettings.Verification.CHAIN);
   }
 
   @Test

@@ -102,7 +102,8 @@ class PatroniOnEtcdTest {
                     true,
                     Optional.empty(),
                     Optional.empty(),
-                    Optional.empty())));
+                    Optional.empty(),
+                    EtcdSettings.Verification.FULL)));
     Await.until(
         "a leader with two standbys that stream",
         PATIENCE,

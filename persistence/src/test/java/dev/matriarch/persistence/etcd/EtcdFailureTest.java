@@ -106,7 +106,8 @@ class EtcdFailureTest {
                     true,
                     Optional.empty(),
                     Optional.empty(),
-                    Optional.empty()))) {
+                    Optional.empty(),
+                    EtcdSettings.Verification.FULL))) {
       EtcdServers.await("a read", () -> failure(store).isEmpty());
 
       relay.delayAnswers(Duration.ofMillis(1_500));

@@ -185,7 +185,8 @@ final class EtcdServers implements AutoCloseable {
         false,
         Optional.empty(),
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        EtcdSettings.Verification.FULL);
   }
 
   /** The place of the leader in {@link #clients}. */

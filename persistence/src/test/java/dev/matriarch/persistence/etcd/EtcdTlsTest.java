@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.config.settings.EtcdSettings.Certificate;
+import dev.matriarch.config.settings.EtcdSettings.Verification;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An etcd that speaks TLS and wants to see certificates. */
@@ -103,15 +106,21 @@ class EtcdTlsTest {
   }
 
   private static EtcdStore store(Optional<String> client, String authority) {
+    return store(client, authority, started.orElseThrow().clients(), Verification.FULL);
+  }
+
+  private static EtcdStore store(
+      Optional<String> client, String authority, List<URI> members, Verification verification) {
     return new EtcdStore(
         new EtcdSettings(
             EtcdServers.PREFIX,
-            started.orElseThrow().clients(),
+            members,
             Optional.empty(),
             false,
             Optional.empty(),
             Optional.of(file(authority + ".crt")),
-            client.map(it -> new Certificate(file(it + ".crt"), file(it + ".key")))));
+            client.map(it -> new Certificate(file(it + ".crt"), file(it + ".key"))),
+            verification));
   }
 
   @ParameterizedTest
@@ -133,6 +142,26 @@ class EtcdTlsTest {
   void anEtcdThatAnotherAuthorityHasSignedForIsNotBelieved() {
     try (var store = store(Optional.of("sec1"), "other-ca")) {
       assertThatThrownBy(store::read).hasMessageContaining("etcd3.cacert");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "FULL, ca, false",
+    "CHAIN, ca, true",
+    "CHAIN, other-ca, false",
+    "NONE, other-ca, true"
+  })
+  void anEtcdUnderAnotherNameIsBelievedAsFarAsConfigured(
+      Verification verification, String authority, boolean isBelieved) throws IOException {
+    try (var relay = new Relay(started.orElseThrow().clients().getFirst(), "localhost");
+        var store =
+            store(
+                Optional.of("sec1"),
+                authority,
+                List.of(URI.create("https://localhost:" + relay.address().getPort())),
+                verification)) {
+      assertThat(isAnswered(store)).isEqualTo(isBelieved);
     }
   }
 

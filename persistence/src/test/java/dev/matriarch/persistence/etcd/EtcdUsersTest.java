@@ -71,7 +71,8 @@ class EtcdUsersTest {
             false,
             login,
             Optional.empty(),
-            Optional.empty()));
+            Optional.empty(),
+            EtcdSettings.Verification.FULL));
   }
 
   private static String refusal(EtcdStore store) {

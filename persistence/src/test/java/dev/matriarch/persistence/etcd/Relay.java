@@ -35,8 +35,12 @@ final class Relay implements AutoCloseable {
   }
 
   Relay(URI member) throws IOException {
+    this(member, EtcdServers.host());
+  }
+
+  Relay(URI member, String host) throws IOException {
     this.member = member;
-    door = new ServerSocket(0, 50, InetAddress.getByName(EtcdServers.host()));
+    door = new ServerSocket(0, 50, InetAddress.getByName(host));
     Thread.ofVirtual().start(this::accept);
   }
 

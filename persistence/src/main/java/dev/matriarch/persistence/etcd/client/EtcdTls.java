@@ -1,7 +1,12 @@
 package dev.matriarch.persistence.etcd.client;
 
+import dev.matriarch.config.pem.AnyCertificate;
+import dev.matriarch.config.pem.AnyHost;
 import dev.matriarch.config.pem.PemContext;
+import dev.matriarch.config.pem.PemFile;
 import dev.matriarch.config.settings.EtcdSettings;
+import dev.matriarch.config.yaml.Problem;
+import java.util.ArrayList;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 
@@ -23,9 +28,23 @@ public final class EtcdTls {
                     new PemContext.Named("etcd3.key", it.keyFile()),
                     Optional.empty()));
     var authorities = settings.caFile().map(it -> new PemContext.Named("etcd3.cacert", it));
-    return authorities.isPresent()
-        ? PemContext.read(own, authorities)
-        : PemContext.read(own, authorities, PemContext.trustOfJava());
+    var problems = new ArrayList<Problem>();
+    var trust =
+        authorities
+            .flatMap(it -> PemContext.part(it, PemFile::certificates, problems))
+            .map(PemContext::trust)
+            .orElseGet(PemContext::trustOfJava);
+    if (!problems.isEmpty()) {
+      return new PemContext.Unusable(problems);
+    }
+    return PemContext.read(
+        own,
+        Optional.empty(),
+        switch (settings.verification()) {
+          case FULL -> trust;
+          case CHAIN -> new AnyHost(trust);
+          case NONE -> new AnyCertificate();
+        });
   }
 
   /** Whether TLS may be needed. Otherwise the CA certificates are not loaded, to save memory. */

@@ -1,6 +1,7 @@
-# Every key that Patroni 4.1 knows, once, with a value that counts.
+# Every key that Patroni 5.0 knows, once, with a value that counts.
 name: node1
 scope: main
+site: a
 namespace: /service
 thread_pool_size: 5
 thread_stack_size: 512kB
@@ -19,6 +20,8 @@ restapi:
   verify_client: none
   http_extra_headers: {}
   https_extra_headers: {}
+  handshake_timeout: 2
+  request_timeout: 5
   request_queue_size: 5
   thread_pool_size: 5
   server_tokens: Minimal
@@ -54,6 +57,9 @@ bootstrap:
     synchronous_mode: quorum
     synchronous_mode_strict: false
     synchronous_node_count: 1
+    synchronous_cross_site: any
+    manage_synchronized_standby_slots: true
+    primary_race_backoff: 0
     member_slots_ttl: 30min
     slots: {}
     ignore_slots: [{name: a}]
@@ -67,6 +73,21 @@ bootstrap:
       recovery_conf: {}
       pg_hba: [local all all peer]
       pg_ident: [a b c]
+      pg_hosts: [a b c]
+      parameters_primary: {}
+      parameters_replica: {}
+      parameters_standby_leader: {}
+      pg_hba_primary: [a b c]
+      pg_hba_replica: [a b c]
+      pg_hba_standby_leader: [a b c]
+      pg_ident_primary: [a b c]
+      pg_ident_replica: [a b c]
+      pg_ident_standby_leader: [a b c]
+      pg_hosts_primary: [a b c]
+      pg_hosts_replica: [a b c]
+      pg_hosts_standby_leader: [a b c]
+      rewind: [debug]
+      basebackup: [verbose]
       pg_ctl_timeout: 60
       create_replica_methods: [basebackup]
       callbacks: {}
@@ -102,6 +123,20 @@ postgresql:
   recovery_conf: {}
   pg_hba: [local all all peer]
   pg_ident: [a b c]
+  pg_hosts: [a b c]
+  parameters_primary: {}
+  parameters_replica: {}
+  parameters_standby_leader: {}
+  pg_hba_primary: [a b c]
+  pg_hba_replica: [a b c]
+  pg_hba_standby_leader: [a b c]
+  pg_ident_primary: [a b c]
+  pg_ident_replica: [a b c]
+  pg_ident_standby_leader: [a b c]
+  pg_hosts_primary: [a b c]
+  pg_hosts_replica: [a b c]
+  pg_hosts_standby_leader: [a b c]
+  rewind: [debug]
   callbacks:
     on_start: /bin/true
     on_stop: /bin/true

@@ -183,6 +183,18 @@ class SettingsExchangeTest {
   }
 
   @Test
+  void theSettingsOfEachRoleAreTried() {
+    var keys =
+        Map.of(
+            "pg_hba_primary", List.of(LOCAL, "host all all all scram-sha-256 unknown=1"),
+            "parameters_replica", Map.of("work_mem", "much"));
+
+    assertThat(refusals(Map.of("postgresql", keys)))
+        .anyMatch(it -> it.contains("unknown") && it.endsWith("(with postgresql.*_primary)"))
+        .anyMatch(it -> it.contains("work_mem") && it.endsWith("(with postgresql.*_replica)"));
+  }
+
+  @Test
   void anOldFaultDoesNotBlockAnotherChange() {
     var faulty = parameters(Map.of("wrk_mem", "1MB", "archive_command", true));
     assertThat(refusals(faulty)).hasSize(2).allMatch(it -> it.startsWith("a, b: "));

@@ -58,8 +58,11 @@ public final class SettingsWarnings {
     var dynamic = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
     var lines = new TreeMap<String, List<String>>();
     lines.put("bootstrap.pg_hba", settings.bootstrap().pgHba());
-    lines.put("bootstrap.dcs.postgresql.pg_hba", dynamic.pgHba());
-    settings.postgresql().ifPresent(it -> lines.put("postgresql.pg_hba", it.pgHba()));
+    SettingsRisks.hba(dynamic.pgHba(), dynamic.serverKeys())
+        .forEach((key, it) -> lines.put("bootstrap.dcs." + key, it));
+    settings
+        .postgresql()
+        .ifPresent(it -> lines.putAll(SettingsRisks.hba(it.pgHba(), it.serverKeys())));
     return lines;
   }
 

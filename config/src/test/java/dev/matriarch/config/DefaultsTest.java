@@ -23,6 +23,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.ServerKeys;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -73,8 +74,9 @@ class DefaultsTest {
                     false,
                     new TreeMap<>(),
                     List.of(),
-                    List.of(),
+                    ServerKeys.NONE,
                     Optional.empty(),
+                    List.of(),
                     new TreeMap<>(),
                     Duration.ofSeconds(60))),
             new BootstrapSettings(

@@ -120,8 +120,9 @@ public final class ConfigurationReview {
   /** The values are left out: the status is public, and they may be secrets. */
   private List<String> overridden(Connection connection, DynamicSettings dynamic)
       throws SQLException {
-    var configured = new TreeMap<>(dynamic.parameters());
-    configured.putAll(host.settings().parameters());
+    var own = host.files().current(dynamic);
+    var configured = new TreeMap<>(own.dynamic().parameters());
+    configured.putAll(own.local().parameters());
     var problems = new ArrayList<String>();
     for (var row : Sql.rows(connection, OVERRIDES, Sql::columns)) {
       var value = configured.get(row.get(0));

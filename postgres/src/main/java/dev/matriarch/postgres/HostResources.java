@@ -33,6 +33,7 @@ import java.util.function.Supplier;
  * @param generation the data generation in the newest local cluster record
  * @param feed present while the standby needs the backup repository
  * @param revision of the files that the current operation writes; see {@link LoadedFiles}
+ * @param isStandbyLeader this member holds the lease of a standby cluster
  * @param repositoryWasRead a command has read the backup repository, and may have found what the
  *     leader's report does not show yet
  * @param restoredCopy the condition for the copy of a restore
@@ -51,6 +52,7 @@ public record HostResources(
     Latest<Optional<Generation>> generation,
     Latest<Optional<RepositoryFeed>> feed,
     AtomicLong revision,
+    AtomicBoolean isStandbyLeader,
     AtomicBoolean repositoryWasRead,
     Latest<Optional<Condition>> restoredCopy,
     Latest<Optional<String>> bootstrapActivity,
@@ -80,6 +82,7 @@ public record HostResources(
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),
         new AtomicLong(),
+        new AtomicBoolean(),
         new AtomicBoolean(),
         new Latest<>(Optional.empty()),
         new Latest<>(Optional.empty()),

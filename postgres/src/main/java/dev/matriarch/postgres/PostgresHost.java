@@ -1,5 +1,6 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.postgres.conf.ConfLocation;
@@ -34,6 +35,7 @@ import dev.matriarch.postgres.wal.WalRepair;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SettingsRole;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -93,7 +95,13 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         resources.members(),
         resources.feed().get(),
         unarchivedWal(),
-        resources.revision().get());
+        resources.revision().get(),
+        resources.isStandbyLeader().get() ? SettingsRole.STANDBY_LEADER : SettingsRole.REPLICA);
+  }
+
+  /** This host with the settings of one role, for a trial. */
+  public PostgresHost with(RoleSettings role) {
+    return new PostgresHost(() -> agent().withPostgresql(Optional.of(role.local())), resources);
   }
 
   public Path dataDir() {
@@ -409,6 +417,13 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
       new StandbyIdentity(this).beforeReload(tools);
       return files().configure(tools, dynamic, limit);
     });
+  }
+
+  /** See {@link ServerFiles#preparePromotion}. It does nothing without settings by role. */
+  public Outcome preparePromotion(DynamicSettings dynamic) {
+    return RoleSettings.vary(dynamic, settings())
+        ? withTools(tools -> files().preparePromotion(tools, dynamic))
+        : new Outcome.Done("no setting depends on the role");
   }
 
   public StandbyFence.Target fencePlace(Tools tools) {

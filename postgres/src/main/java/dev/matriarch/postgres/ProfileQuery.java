@@ -8,6 +8,7 @@ import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.protocol.settings.Collations;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.ServerKeys;
 import dev.matriarch.protocol.settings.ServerProfile;
 import java.net.InetAddress;
 import java.sql.Connection;
@@ -96,6 +97,9 @@ public record ProfileQuery(PostgresHost host) {
     // A ConfigurationReview checks those that the agent sets.
     var exempt = new HashSet<>(EffectiveParameters.of(dynamic, host.settings(), "").keySet());
     exempt.addAll(new HostSizing(host.agent(), dynamic).parameters().keySet());
+    var keys = host.settings().serverKeys().over(dynamic.serverKeys());
+    exempt.addAll(keys.parameterNames());
+    Stream.of(ServerKeys.HBA, ServerKeys.IDENT).filter(keys::dependsOnRole).forEach(exempt::add);
     var parameters = new TreeMap<String, String>();
     var software = new TreeMap<String, String>();
     try (var connection = host.local().open(PgConnection.SHORT_JOB, TIMEOUT)) {

@@ -2,6 +2,7 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.dynamic.EffectiveLogins;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.yaml.Quantity;
@@ -28,6 +29,7 @@ import dev.matriarch.postgres.process.ArchiveCommands;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ParameterTrial;
 import dev.matriarch.postgres.process.PgReload;
+import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.postgres.sync.SyncVersions;
@@ -35,10 +37,14 @@ import dev.matriarch.postgres.wal.UnarchivedWal;
 import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.ServerKeys;
+import dev.matriarch.protocol.settings.SettingsRole;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -51,7 +57,11 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the agent writes for PostgreSQL: configuration, access rules and passwords. */
+/**
+ * What the agent writes for PostgreSQL: configuration, access rules and passwords.
+ *
+ * @param standbyRole whose settings apply unless the server is a primary
+ */
 public record ServerFiles(
     AgentSettings agent,
     PostgresSettings settings,
@@ -59,7 +69,8 @@ public record ServerFiles(
     MemberAddresses members,
     Optional<RepositoryFeed> feed,
     UnarchivedWal unarchived,
-    long revision) {
+    long revision,
+    SettingsRole standbyRole) {
   private static final Set<String> ON_COMMAND_LINE =
       Set.of(
           "listen_addresses",
@@ -107,13 +118,59 @@ public record ServerFiles(
       return passwords;
     }
     var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
-    var results =
+    var own = of(role, dynamic);
+    var written = conf.write(parameters, role);
+    // As in Patroni, postgresql.pg_hba replaces the file and bootstrap.pg_hba extends it.
+    var extended = isNew && own.hba().isEmpty() ? conf.extendHba(firstHba()) : written;
+    var access = writeAccess(tools, conf, own, Optional.empty());
+    return failure(List.of(written, extended))
+        .or(() -> access)
+        .orElse(new Outcome.Done("configured"));
+  }
+
+  private RoleSettings of(PgConf.ServerRole role, DynamicSettings dynamic) {
+    var isPrimary = role instanceof PgConf.ServerRole.Primary;
+    return RoleSettings.of(isPrimary ? SettingsRole.PRIMARY : standbyRole, dynamic, settings);
+  }
+
+  RoleSettings current(DynamicSettings dynamic) {
+    var isPrimary = Files.notExists(settings.dataDir().resolve(PgStart.STANDBY_SIGNAL));
+    return RoleSettings.of(isPrimary ? SettingsRole.PRIMARY : standbyRole, dynamic, settings);
+  }
+
+  /**
+   * Writes the files that decide on logins, and returns the first failure.
+   *
+   * @param server checks a new {@code pg_hba.conf}; empty: it does not run
+   */
+  private Optional<Outcome> writeAccess(
+      Tools tools, PgConf conf, RoleSettings own, Optional<PgConnection> server) {
+    var keys = own.local().serverKeys();
+    return failure(
         List.of(
-            conf.write(parameters, role),
-            writeHba(tools, conf, dynamic, isNew),
-            conf.writeIdent(settings.pgIdent()),
-            conf.keepCopies());
-    return failure(results).orElse(new Outcome.Done("configured"));
+            conf.writeHba(own.hba(), needs(tools, conf, own), server),
+            conf.writeIdent(keys.linesOf(ServerKeys.IDENT)),
+            conf.writeHosts(keys.linesOf(ServerKeys.HOSTS)),
+            conf.keepCopies()));
+  }
+
+  /**
+   * Gives a running standby the primary's settings, and keeps its sources of WAL and its
+   * synchronous standbys. The postmaster handles this reload before the request to promote, which
+   * comes later and which it has to pass on, so every login on the primary sees the new files.
+   */
+  Outcome preparePromotion(Tools tools, DynamicSettings dynamic) {
+    var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
+    var primary = new PgConf.ServerRole.Primary();
+    var own = of(primary, dynamic);
+    var names = new HashSet<>(settings.serverKeys().over(dynamic.serverKeys()).parameterNames());
+    names.addAll(conf.hostsFile(own.local().serverKeys().linesOf(ServerKeys.HOSTS)).keySet());
+    if (syncSetting.isManaged()) {
+      names.remove(SyncSettingFile.PARAMETER);
+    }
+    return failure(List.of(conf.update(names, parameters(tools, dynamic, primary))))
+        .or(() -> writeAccess(tools, conf, own, Optional.of(PgConnection.local(settings))))
+        .orElseGet(new PgReload(settings.dataDir())::run);
   }
 
   private static Optional<Outcome> failure(List<PgConf.Result> results) {
@@ -140,16 +197,12 @@ public record ServerFiles(
         conf.isStandby()
             ? new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), limit)
             : new PgConf.ServerRole.Primary();
-    var results =
-        List.of(
-            conf.configure(parameters(tools, dynamic, role)),
-            conf.writeHba(
-                configuredHba(dynamic),
-                needs(tools, conf, dynamic),
-                Optional.of(PgConnection.local(settings))),
-            conf.writeIdent(settings.pgIdent()),
-            conf.keepCopies());
-    return failure(results).orElseGet(new PgReload(settings.dataDir())::run);
+    var written = conf.configure(parameters(tools, dynamic, role));
+    var access =
+        writeAccess(tools, conf, of(role, dynamic), Optional.of(PgConnection.local(settings)));
+    return failure(List.of(written))
+        .or(() -> access)
+        .orElseGet(new PgReload(settings.dataDir())::run);
   }
 
   /**
@@ -172,8 +225,7 @@ public record ServerFiles(
   /** See {@link RuntimeDirectories}. */
   void createDirectories(Tools tools, DynamicSettings dynamic) {
     var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
-    new RuntimeDirectories(tools.binaries(), tools.user(), conf)
-        .create(EffectiveParameters.of(dynamic, settings, agent.scope()));
+    new RuntimeDirectories(tools.binaries(), tools.user(), conf).create(configured(tools, dynamic));
   }
 
   /**
@@ -195,7 +247,8 @@ public record ServerFiles(
   SortedMap<String, String> parameters(
       Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     var version = tools.binaries().version();
-    var parameters = accepted(tools, dynamic);
+    var own = of(role, dynamic);
+    var parameters = new TreeMap<>(accepted(tools, own));
     agent
         .cluster()
         .inPlaceOf(parameters.getOrDefault("ssl_cert_file", ""))
@@ -213,7 +266,9 @@ public record ServerFiles(
     syncSetting
         .forConfiguration()
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
-    parameters.putAll(new HostSizing(agent, dynamic).parameters());
+    new HostSizing(agent, dynamic).parameters().forEach(parameters::putIfAbsent);
+    conf.hostsFile(own.local().serverKeys().linesOf(ServerKeys.HOSTS))
+        .forEach(parameters::putIfAbsent);
     parameters.put(LoadedFiles.REVISION, Long.toString(revision));
     var keepsSegments = unarchived.mayHaveLinks();
     parameters.put(LoadedFiles.KEEPS_SEGMENTS, keepsSegments ? "on" : "off");
@@ -302,8 +357,12 @@ public record ServerFiles(
   }
 
   SortedMap<String, String> configured(Tools tools, DynamicSettings dynamic) {
+    return configured(tools, current(dynamic));
+  }
+
+  private SortedMap<String, String> configured(Tools tools, RoleSettings own) {
     return EffectiveParameters.of(
-        dynamic, settings, agent.scope(), tools.binaries().version().traits());
+        own.dynamic(), own.local(), agent.scope(), tools.binaries().version().traits());
   }
 
   /** Checks the settings against PostgreSQL's binaries before they apply, and logs any problems. */
@@ -315,30 +374,16 @@ public record ServerFiles(
 
   /** The configured parameters that PostgreSQL accepts; those added for the role need no check. */
   SortedMap<String, String> accepted(Tools tools, DynamicSettings dynamic) {
+    return accepted(tools, current(dynamic));
+  }
+
+  private SortedMap<String, String> accepted(Tools tools, RoleSettings own) {
     return tools
         .accepted()
         .of(
             tools.binaries(),
-            configured(tools, dynamic),
+            configured(tools, own),
             () -> ParameterText.read(ConfLocation.of(settings).main()));
-  }
-
-  /**
-   * As in Patroni, {@code postgresql.pg_hba} replaces the file and {@code bootstrap.pg_hba} extends
-   * it.
-   */
-  private PgConf.Result writeHba(Tools tools, PgConf conf, DynamicSettings dynamic, boolean isNew) {
-    var configured = configuredHba(dynamic);
-    if (isNew
-        && configured.isEmpty()
-        && conf.extendHba(firstHba()) instanceof PgConf.Result.NotWritten failed) {
-      return failed;
-    }
-    return conf.writeHba(configured, needs(tools, conf, dynamic), Optional.empty());
-  }
-
-  private List<String> configuredHba(DynamicSettings dynamic) {
-    return settings.pgHba().isEmpty() ? dynamic.pgHba() : settings.pgHba();
   }
 
   private List<String> firstHba() {
@@ -357,7 +402,7 @@ public record ServerFiles(
    */
   List<String> lockouts(Tools tools, DynamicSettings dynamic) {
     var conf = new PgConf(ConfLocation.of(settings), tools.binaries().version());
-    var needs = needs(tools, conf, dynamic);
+    var needs = needs(tools, conf, current(dynamic));
     return Stream.of(dynamic.pgHba(), settings.pgHba())
         .filter(it -> !it.isEmpty())
         .flatMap(it -> AgentHbaLines.of(it, needs).problems().stream())
@@ -366,8 +411,9 @@ public record ServerFiles(
         .toList();
   }
 
-  private AgentHbaLines.Needs needs(Tools tools, PgConf conf, DynamicSettings dynamic) {
-    var parameters = EffectiveParameters.of(dynamic, settings, agent.scope());
+  private AgentHbaLines.Needs needs(Tools tools, PgConf conf, RoleSettings own) {
+    var dynamic = own.dynamic();
+    var parameters = EffectiveParameters.of(dynamic, own.local(), agent.scope());
     var roles = EffectiveLogins.of(agent, dynamic);
     var logins = new ArrayList<>(List.of(AgentHbaLines.Login.replication(roles.replication())));
     var rewinds = settings.rewind().orElse(settings.superuser());
@@ -379,8 +425,7 @@ public record ServerFiles(
         && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
       logins.add(AgentHbaLines.Login.sql(roles.replication()));
     }
-    logins.addAll(
-        new PoolerAccess(String.join("\n", configuredHba(dynamic)), settings).reservedLogins());
+    logins.addAll(new PoolerAccess(String.join("\n", own.hba()), settings).reservedLogins());
     var sockets =
         new SettingLookup(tools.binaries(), tools.user(), conf, "unix_socket_directories");
     var tls = new SettingLookup(tools.binaries(), tools.user(), conf, "ssl");

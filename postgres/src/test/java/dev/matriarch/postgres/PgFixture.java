@@ -25,6 +25,7 @@ import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.settings.ServerKeys;
 import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -249,8 +250,9 @@ public final class PgFixture implements AutoCloseable {
           false,
           new TreeMap<>(),
           List.of(),
-          List.of(),
+          ServerKeys.NONE,
           Optional.of(true),
+          List.of(),
           new TreeMap<>(),
           PATIENCE);
     }

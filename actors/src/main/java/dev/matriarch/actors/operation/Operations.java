@@ -4,6 +4,7 @@ import dev.matriarch.actors.event.Event;
 import dev.matriarch.backup.recovery.BackupBootstrap;
 import dev.matriarch.backup.recovery.EmptyClusterCheck;
 import dev.matriarch.config.SettingsWarnings;
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
@@ -39,6 +40,7 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SettingsRole;
 import dev.matriarch.protocol.status.ClusterVersion;
 import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.status.server.Rebuilding;
@@ -94,6 +96,7 @@ public final class Operations {
   private final RepositoryRebuild repository;
   private Duration fencePreparedAt = Duration.ZERO;
   private long operations;
+  private SettingsRole role = SettingsRole.REPLICA;
   private final AtomicLong preparedSince = new AtomicLong(-1);
 
   /** The settings whose parameters were last validated with PostgreSQL. */
@@ -140,6 +143,7 @@ public final class Operations {
       Consumer<Integer> unarchived) {
     copied.set(Rebuilding.Amount.UNKNOWN);
     host.resources().revision().set(node.tasks().files().revision());
+    host.resources().isStandbyLeader().set(node.ownSource().isPresent());
     expectVersion(node);
     var work = inCluster(decision, node, backlog, unarchived);
     return switch (decision) {
@@ -370,6 +374,26 @@ public final class Operations {
     keepReadyToFence(node, now);
     tryParameters(node.dynamic());
     admitMembers(node, now);
+    followRole(node);
+  }
+
+  /**
+   * Starts and promotions write the settings of their role. This covers the other changes: a
+   * promotion that fails or is the operator's, and the lease of a standby cluster.
+   */
+  private void followRole(NodeState node) {
+    var isPromoting = node.work().busy().equals(Optional.of(Operation.PROMOTE));
+    var isPrimary = isPromoting || node.postgres().primary().isPresent();
+    var leads = node.ownSource().isPresent();
+    host.resources().isStandbyLeader().set(leads);
+    if (isPrimary || node.postgres().standby().isPresent()) {
+      var asStandby = leads ? SettingsRole.STANDBY_LEADER : SettingsRole.REPLICA;
+      var current = isPrimary ? SettingsRole.PRIMARY : asStandby;
+      if (role != current && RoleSettings.vary(node.dynamic(), host.settings())) {
+        inbox.send(at -> new NodeInput.TaskAsked(at, NodeTask.CONFIGURE));
+      }
+      role = current;
+    }
   }
 
   /** A member that has joined or moved may need lines in {@code pg_hba.conf}. */

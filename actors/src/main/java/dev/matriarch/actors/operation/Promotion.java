@@ -74,6 +74,9 @@ record Promotion(PostgresHost host) {
           return new Promote.Result.NotPromoted(
               "could not enable synchronous replication: " + because);
         }
+        if (host.preparePromotion(node.dynamic()) instanceof Outcome.Failed(var reason)) {
+          return new Promote.Result.NotPromoted(reason);
+        }
         return prepare(order, node, backlog, Archiver.settings(connection))
             .run(connection, order.from(), order.timeline(), host.settings().pgCtlTimeout());
       } finally {
@@ -102,6 +105,9 @@ record Promotion(PostgresHost host) {
     var control = ControlFile.read(host.dataDir());
     if (control.isEmpty()) {
       return new Promote.Result.NotPromoted("could not read the control file");
+    }
+    if (host.preparePromotion(node.dynamic()) instanceof Outcome.Failed(var reason)) {
+      return new Promote.Result.NotPromoted(reason);
     }
     var mode =
         new SettingLookup(tools().binaries(), tools().user(), conf(), "archive_mode").inForce();

@@ -124,7 +124,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                 host.resources().mark(),
                 Optional.empty(),
                 archive(tools, dynamic),
-                recovery(tools));
+                recovery(tools),
+                host.settings().rewindOptions());
         var role = new LibpqLogin(host).unlocked(leader.reader(host.agent(), dynamic));
         var source =
             new Rewind.Source(

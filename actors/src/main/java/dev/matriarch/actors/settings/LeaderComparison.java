@@ -37,7 +37,7 @@ public final class LeaderComparison {
         "Put the same lines into postgresql.pg_hba for all members, or copy the file."),
     MAPS(
         "pg_ident.conf",
-        "Put the same lines into postgresql.pg_ident in each member's file, or copy the file."),
+        "Put the same lines into postgresql.pg_ident for all members, or copy the file."),
     SOFTWARE(
         "software",
         "Install the same packages on all members. Indexes on text can give wrong results with"

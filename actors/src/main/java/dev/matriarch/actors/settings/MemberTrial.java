@@ -3,6 +3,7 @@ package dev.matriarch.actors.settings;
 import dev.matriarch.backup.repository.RepositoryTrial;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
@@ -12,14 +13,18 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.ShellProgram;
 import dev.matriarch.protocol.postgres.ServerLog;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SettingsRole;
 import dev.matriarch.routing.address.AddressTrial;
 import dev.matriarch.routing.pgbouncer.DatabasesTrial;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,8 +47,8 @@ public record MemberTrial(
     var all = new ArrayList<String>();
     for (var part :
         List.<Part>of(
-            this::server,
-            this::commands,
+            () -> inEachRole(it -> it::server),
+            () -> inEachRole(it -> it::commands),
             this::databases,
             this::poolerLogins,
             this::repository,
@@ -55,6 +60,29 @@ public record MemberTrial(
       }
     }
     return all;
+  }
+
+  /** Roles with the same settings share a trial. */
+  private List<String> inEachRole(Function<MemberTrial, Part> part) throws IOException {
+    var trials = new LinkedHashMap<List<RoleSettings>, SettingsRole>();
+    for (var role : SettingsRole.values()) {
+      if (role != SettingsRole.STANDBY_LEADER || after.standbyCluster().isPresent()) {
+        trials.putIfAbsent(
+            Stream.of(before, after).map(it -> RoleSettings.of(role, it, host.settings())).toList(),
+            role);
+      }
+    }
+    var all = new LinkedHashMap<String, String>();
+    for (var entry : trials.entrySet()) {
+      var next = entry.getKey().getLast();
+      var trial =
+          new MemberTrial(
+              host.with(next), entry.getKey().getFirst().dynamic(), next.dynamic(), proposes);
+      var role =
+          trials.size() == 1 ? "" : " (with %s)".formatted(entry.getValue().key("postgresql.*"));
+      part.apply(trial).refusals().forEach(it -> all.putIfAbsent(it, it + role));
+    }
+    return List.copyOf(all.values());
   }
 
   private List<String> server() throws IOException {
@@ -117,7 +145,7 @@ public record MemberTrial(
 
   private List<String> poolerLogins() throws IOException {
     if (routing(after).pgBouncer().sockets().isEmpty()
-        || before.pgHba().equals(after.pgHba())
+        || (before.pgHba().equals(after.pgHba()) && before.serverKeys().equals(after.serverKeys()))
         || refusedRole(before).isPresent()) {
       return List.of();
     }

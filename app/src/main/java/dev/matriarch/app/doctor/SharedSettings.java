@@ -1,9 +1,11 @@
 package dev.matriarch.app.doctor;
 
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SettingsRole;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -37,8 +39,9 @@ final class SharedSettings {
           "virtual_ip" + settings.tags().site().map(" on site "::concat).orElse(""),
           listed(settings.virtualIps()));
       values.put("pgbouncer.databases", listed(settings.pgBouncer().databases().keySet()));
-      values.put(HBA, summary(postgres.pgHba().isEmpty() ? dynamic.pgHba() : postgres.pgHba()));
-      var parameters = EffectiveParameters.of(dynamic, postgres, settings.scope());
+      var primary = RoleSettings.of(SettingsRole.PRIMARY, dynamic, postgres);
+      values.put(HBA, summary(primary.hba()));
+      var parameters = EffectiveParameters.of(primary.dynamic(), primary.local(), settings.scope());
       for (var name : PARAMETERS) {
         var value = parameters.getOrDefault(name, UNSET);
         values.put(

@@ -2,6 +2,7 @@ package dev.matriarch.backup.job;
 
 import dev.matriarch.backup.repository.BackupKey;
 import dev.matriarch.backup.repository.InstalledPgBackRest;
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.condition.Problems;
@@ -10,6 +11,7 @@ import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.postgres.os.ShellProgram;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.settings.SettingsRole;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.backup.BackupReport;
 import java.time.Duration;
@@ -97,8 +99,9 @@ public final class ArchiveAccessWatch {
   }
 
   private Optional<String> parameter(NodeState node, String name) {
-    return Optional.ofNullable(host.settings().parameters().get(name))
-        .or(() -> Optional.ofNullable(node.dynamic().parameters().get(name)))
+    var primary = RoleSettings.of(SettingsRole.PRIMARY, node.dynamic(), host.settings());
+    return Optional.ofNullable(primary.local().parameters().get(name))
+        .or(() -> Optional.ofNullable(primary.dynamic().parameters().get(name)))
         .filter(it -> !it.isBlank());
   }
 

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.Security;
+import dev.matriarch.protocol.settings.ServerKeys;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -75,7 +76,6 @@ public final class DynamicSettingsReader {
   private static final Map<String, String> UNUSED =
       Map.ofEntries(
           Map.entry("retry_timeout", IgnoredKeys.NEEDLESS),
-          Map.entry("failsafe_mode", IgnoredKeys.NEEDLESS),
           Map.entry("primary_stop_timeout", STOPS),
           Map.entry("master_stop_timeout", STOPS));
 
@@ -146,6 +146,11 @@ public final class DynamicSettingsReader {
             SlotKeys.read(root, useSlots, warnings, unused),
             parameters,
             postgresql.lines("pg_hba"),
+            new ServerKeysReader(
+                    key -> postgresql.mentions(key) && postgresql.values().get(key) != null,
+                    key -> postgresql.object(key).parameters(),
+                    postgresql::lines)
+                .read(warnings::add),
             scripts(postgresql, unused),
             backup,
             StandbyClusterKeys.read(root, warnings, unused),
@@ -154,6 +159,9 @@ public final class DynamicSettingsReader {
             hostPercent(postgresql),
             prewarmRate(root));
     root.object(ACKNOWLEDGED);
+    if (root.read("failsafe_mode", "false", "true or false", Quantity::truth).isPresent()) {
+      unused.put("failsafe_mode", IgnoredKeys.NEEDLESS); // the election through etcd reads it
+    }
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);
     return new Reading(settings, warnings, unused);
@@ -163,13 +171,16 @@ public final class DynamicSettingsReader {
    * The top-level keys that belong to other tools; Patroni stores them too. A key that looks like a
    * misspelled or misplaced one of ours is not among them.
    */
-  static Set<String> foreignKeys(Map<String, Object> configuration) {
+  public static Set<String> foreignKeys(Map<String, Object> configuration) {
     var warnings = new ArrayList<String>();
     var root = new DynamicValues("", configuration, warnings);
     read(root, warnings);
     var ours = new HashSet<>(UNUSED.keySet());
     root.kinds().keySet().forEach(it -> ours.add(it.substring(it.indexOf('.') + 1)));
     ours.addAll(unusedOfPostgres().keySet());
+    ours.addAll(
+        ServerKeys.byRole(
+            ServerKeys.PARAMETERS, ServerKeys.HBA, ServerKeys.IDENT, ServerKeys.HOSTS));
     var foreign = new LinkedHashSet<>(configuration.keySet());
     foreign.removeIf(key ->
         key.startsWith("postgresql.")
@@ -230,7 +241,7 @@ public final class DynamicSettingsReader {
       var kept = new LinkedHashMap<String, Object>();
       section.forEach((key, value) -> {
         var name = String.valueOf(key);
-        if (name.equals("parameters") && value instanceof Map<?, ?> parameters) {
+        if (name.startsWith("parameters") && value instanceof Map<?, ?> parameters) {
           kept.put(name, withoutManaged(parameters));
         } else if (!LOCAL.contains(name) && !name.equals("recovery_conf") && value != null) {
           kept.put(name, value);
@@ -329,7 +340,7 @@ public final class DynamicSettingsReader {
     keys.keySet().removeAll(Set.of("use_slots", "host_percent"));
     for (var key :
         Set.of(
-            "pg_ident",
+            "rewind",
             "basebackup",
             "pg_ctl_timeout",
             "bin_dir",
@@ -341,7 +352,7 @@ public final class DynamicSettingsReader {
           key, "it is read only from the 'postgresql' section of each member's configuration file");
     }
     for (var key : LOCAL) {
-      keys.put(key, "it is specific to one member; set it in that member's configuration file");
+      keys.put(key, IgnoredKeys.OF_MEMBER);
     }
     return keys;
   }

@@ -65,7 +65,9 @@ public final class DynamicValues {
     return values;
   }
 
+  /** Marks the key as known, and returns whether it is present, with or without a value. */
   boolean mentions(String key) {
+    known.add(key);
     return values.containsKey(key);
   }
 

@@ -135,6 +135,11 @@ public final class EffectiveParameters {
     return values;
   }
 
+  /** Whether the parameter must be equal on all members. */
+  static boolean isShared(String name) {
+    return name.equals(WAL_KEEP_SEGMENTS) || SHARED.stream().anyMatch(it -> it.name().equals(name));
+  }
+
   /** The configured {@code max_connections}, which is equal on all members. */
   static long maxConnections(DynamicSettings dynamic) {
     return Quantity.integer(value(MAX_CONNECTIONS, dynamic.parameters(), new ArrayList<>()))

@@ -39,6 +39,7 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
       if (routing.poolerDatabases().filter(Map::isEmpty).isPresent()) {
         keys.add("pgbouncer.databases: none");
       }
+      settings.serverKeys().roleKeys().forEach(it -> keys.add("postgresql." + it));
       if (routing.poolPercent() > 0) {
         keys.add("pgbouncer.pool_percent");
       }
@@ -155,6 +156,7 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
     return List.of(
         it.parameters(),
         it.pgHba(),
+        it.serverKeys(),
         it.backup(),
         it.routing(),
         it.standbyCluster(),

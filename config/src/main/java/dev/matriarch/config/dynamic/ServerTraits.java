@@ -71,6 +71,11 @@ public record ServerTraits(int major) {
     return major >= 15;
   }
 
+  /** Whether {@code pg_hosts.conf} selects a certificate by the client's server name. */
+  public boolean hasHostsFile() {
+    return major >= 19;
+  }
+
   /** Whether a file can promote a standby, {@code promote_trigger_file}. */
   public boolean hasTriggerFile() {
     return major < 16;

@@ -3,9 +3,12 @@ package dev.matriarch.config.dynamic;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.config.source.Secrets;
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.protocol.settings.ServerKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,6 +20,15 @@ public final class SettingsRisks {
           "\\s*host\\w*(?:\\s+(?:\"[^\"]*+\"|,\\s*+|[^\\s#\",])++){2}\\s+([^\\s/#]+)\\S*(?:\\s+[\\d.:a-f]+)?\\s+\"?trust\\b.*");
 
   private SettingsRisks() {}
+
+  /**
+   * The lines for {@code pg_hba.conf} in a {@code postgresql} section, by the key that has them.
+   */
+  public static SortedMap<String, List<String>> hba(List<String> general, ServerKeys keys) {
+    var all = new TreeMap<>(Map.of("postgresql.pg_hba", general));
+    ServerKeys.byRole(ServerKeys.HBA).forEach(it -> all.put("postgresql." + it, keys.linesOf(it)));
+    return all;
+  }
 
   /** One warning for each line of {@code key} that admits other hosts without authentication. */
   public static List<String> trust(String key, List<String> hba) {
@@ -38,9 +50,9 @@ public final class SettingsRisks {
   }
 
   private static List<String> of(Map<String, Object> config) {
-    var all =
-        new ArrayList<>(
-            trust("postgresql.pg_hba", DynamicSettingsReader.read(config).settings().pgHba()));
+    var settings = DynamicSettingsReader.read(config).settings();
+    var all = new ArrayList<String>();
+    hba(settings.pgHba(), settings.serverKeys()).forEach((key, it) -> all.addAll(trust(key, it)));
     JsonNode json = SettingsChange.JSON.valueToTree(config);
     secretKeys("", json, Secrets.hidden(json))
         .forEach(it ->

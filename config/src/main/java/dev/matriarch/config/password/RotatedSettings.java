@@ -102,27 +102,12 @@ public final class RotatedSettings {
   }
 
   private static PostgresSettings postgresql(PostgresSettings it, Rotations rotations) {
-    return new PostgresSettings(
-        it.listenAddresses(),
-        it.port(),
-        it.connectAddress(),
-        it.dataDir(),
-        it.configDir(),
-        it.customConf(),
-        it.binDir(),
-        it.pgpass(),
-        role(Account.SUPERUSER, it.superuser(), rotations),
-        role(Account.REPLICATION, it.replication(), rotations),
-        it.rewind().map(role -> role(Account.REWIND, role, rotations)),
-        it.lookup().map(role -> role(Account.PGBOUNCER, role, rotations)),
-        it.useUnixSocket(),
-        it.useUnixSocketRepl(),
-        it.parameters(),
-        it.pgHba(),
-        it.pgIdent(),
-        it.usePgRewind(),
-        it.basebackup(),
-        it.pgCtlTimeout());
+    return it.with()
+        .superuser(role(Account.SUPERUSER, it.superuser(), rotations))
+        .replication(role(Account.REPLICATION, it.replication(), rotations))
+        .rewind(it.rewind().map(role -> role(Account.REWIND, role, rotations)))
+        .lookup(it.lookup().map(role -> role(Account.PGBOUNCER, role, rotations)))
+        .build();
   }
 
   private static Credentials role(Account account, Credentials role, Rotations rotations) {

@@ -2,6 +2,7 @@ package dev.matriarch.config.section;
 
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.dynamic.ManagedParameters;
+import dev.matriarch.config.dynamic.ServerKeysReader;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.Findings;
@@ -10,9 +11,11 @@ import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.password.Account;
+import dev.matriarch.protocol.settings.ServerKeys;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +31,10 @@ public final class PostgresSection {
       "Specify host:port, such as '10.0.0.1:5432' or '*:5432', or several hosts with one port,"
           + " such as '127.0.0.1,10.0.0.1:5432'.";
   public static final Duration PG_CTL_TIMEOUT = Duration.ofSeconds(60);
+
+  /** The other options of pg_rewind are the agent's. */
+  private static final List<String> REWIND_OPTIONS =
+      List.of("debug", "no-sync", "progress", "sync-method");
 
   final Optional<ListenAddress> listen;
   final Optional<Endpoint> connectAddress;
@@ -45,7 +52,8 @@ public final class PostgresSection {
   private final boolean useUnixSocketRepl;
   private final SortedMap<String, String> parameters;
   private final List<String> pgHba;
-  private final List<String> pgIdent;
+  private final ServerKeys serverKeys;
+  private final List<String> rewindOptions;
   private final Optional<Boolean> usePgRewind;
   private final SortedMap<String, List<String>> basebackup;
   private final Duration pgCtlTimeout;
@@ -68,7 +76,13 @@ public final class PostgresSection {
     usePgRewind = section.flag("use_pg_rewind");
     pgCtlTimeout = section.duration("pg_ctl_timeout", PG_CTL_TIMEOUT, Duration.ofSeconds(1));
     pgHba = section.lines("pg_hba");
-    pgIdent = section.lines("pg_ident");
+    serverKeys =
+        new ServerKeysReader(
+                key -> section.mentions(key) && section.at(key).isPresent(),
+                section::parameters,
+                section::lines)
+            .read(findings::warn);
+    rewindOptions = rewindOptions(section, findings);
     parameters = parameters(section, findings);
     basebackup = basebackup(section, findings);
     section.path("wal_dir").ifPresent(it -> setWalDir(section, it));
@@ -108,8 +122,9 @@ public final class PostgresSection {
             useUnixSocketRepl,
             parameters,
             pgHba,
-            pgIdent,
+            serverKeys,
             usePgRewind,
+            rewindOptions,
             basebackup,
             pgCtlTimeout));
   }
@@ -167,6 +182,23 @@ public final class PostgresSection {
     return result;
   }
 
+  private static List<String> rewindOptions(Section section, Findings findings) {
+    var arguments = new ArrayList<String>();
+    section
+        .options("rewind")
+        .forEach((option, values) -> {
+          if (REWIND_OPTIONS.contains(option)) {
+            values.forEach(it -> arguments.add("--" + option + (it.isEmpty() ? "" : "=" + it)));
+          } else {
+            findings.warn(
+                "%s.%s is ignored: the options that can be set are %s"
+                    .formatted(
+                        section.pathOf("rewind"), option, String.join(", ", REWIND_OPTIONS)));
+          }
+        });
+    return List.copyOf(arguments);
+  }
+
   /** A section with a command is a method of making replicas, whatever its name. */
   private static void finish(Section section, Findings findings) {
     // Spilo names the member here.
@@ -183,7 +215,7 @@ public final class PostgresSection {
           && method.containsKey("command")) {
         section.mentions(key);
         if (!methods.contains(key)) {
-          findings.unused(section.pathOf(key), "it is not listed in create_replica_methods");
+          findings.unused(section.pathOf(key), IgnoredKeys.UNLISTED);
         } else if (Boolean.TRUE.equals(method.get("keep_data"))) {
           findings.unused(
               section.pathOf(key) + ".keep_data",

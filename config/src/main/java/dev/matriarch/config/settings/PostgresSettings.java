@@ -3,6 +3,7 @@ package dev.matriarch.config.settings;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.password.LookupLogins;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.ServerKeys;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,10 +36,12 @@ import java.util.stream.Stream;
  *     it
  * @param useUnixSocketRepl the same for the agent's local replication connection
  * @param usePgRewind the local override; see {@link #rewinds}
+ * @param rewindOptions additional arguments of pg_rewind
  * @param basebackup additional pg_basebackup options without the leading dashes; an empty value is
  *     a flag
  * @param pgCtlTimeout the timeout for starting and stopping
  */
+@RecordBuilder
 public record PostgresSettings(
     String listenAddresses,
     int port,
@@ -56,10 +59,12 @@ public record PostgresSettings(
     boolean useUnixSocketRepl,
     SortedMap<String, String> parameters,
     List<String> pgHba,
-    List<String> pgIdent,
+    ServerKeys serverKeys,
     Optional<Boolean> usePgRewind,
+    List<String> rewindOptions,
     SortedMap<String, List<String>> basebackup,
-    Duration pgCtlTimeout) {
+    Duration pgCtlTimeout)
+    implements PostgresSettingsBuilder.With {
   /** The option of initdb and pg_basebackup, which also holds {@code postgresql.wal_dir}. */
   public static final String WALDIR = "waldir";
 

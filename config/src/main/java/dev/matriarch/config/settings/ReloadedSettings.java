@@ -119,8 +119,9 @@ public record ReloadedSettings(AgentSettings inForce, List<String> needRestart) 
         file.useUnixSocketRepl(),
         file.parameters(),
         file.pgHba(),
-        file.pgIdent(),
+        file.serverKeys(),
         file.usePgRewind(),
+        file.rewindOptions(),
         file.basebackup(),
         file.pgCtlTimeout());
   }

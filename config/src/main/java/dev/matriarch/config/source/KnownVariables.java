@@ -61,6 +61,9 @@ public final class KnownVariables {
                   "key",
                   "key_password",
                   "verify",
+                  "verify_hostname",
+                  "hostname_checks_common_name",
+                  "scheme",
                   "token",
                   "dc",
                   "consistency",
@@ -107,7 +110,8 @@ public final class KnownVariables {
     table.add("restapi", Form.TEXT, "listen", "connect_address", "certfile", "keyfile");
     table.add("restapi", Form.TEXT, "keyfile_password", "cafile", "ciphers", "verify_client");
     table.add("restapi", Form.TEXT, "allowlist_include_members", "request_queue_size");
-    table.add("restapi", Form.TEXT, "server_tokens");
+    table.add("restapi", Form.TEXT, "server_tokens", "thread_pool_size");
+    table.add("restapi", Form.TEXT, "handshake_timeout", "request_timeout");
     table.add("restapi", Form.LIST, "allowlist");
     table.add("restapi", Form.MAP, "http_extra_headers", "https_extra_headers");
     table.add("ctl", Form.TEXT, "insecure", "cacert", "certfile", "keyfile", "keyfile_password");
@@ -148,8 +152,11 @@ public final class KnownVariables {
     table.add("log", Form.TEXT, "traceback_level", "format", "dateformat", "max_queue_size");
     table.add("log", Form.TEXT, "deduplicate_heartbeat_logs");
     table.add("log", Form.MAP, "loggers", "static_fields");
-    table.add("citus", Form.TEXT, "group", "database");
+    table.add("citus", Form.TEXT, "group", "database", "databases");
     table.add("raft", Form.TEXT, "self_addr", "bind_addr", "data_dir", "password");
+    table.add("raft", Form.TEXT, "min_timeout", "max_timeout", "connection_timeout");
+    table.add("raft", Form.TEXT, "append_entries_period", "connection_retry_time");
+    table.add("raft", Form.TEXT, "leader_fallback_timeout");
     table.add("raft", Form.LIST, "partner_addrs");
     for (var store : STORES) {
       OF_STORE.forEach((form, keys) -> keys.forEach(key -> table.add(store, form, key)));

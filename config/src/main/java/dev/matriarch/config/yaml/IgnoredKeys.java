@@ -17,6 +17,11 @@ public final class IgnoredKeys {
 
   public static final String NO_ROLES = "create roles with SQL after the cluster is bootstrapped";
 
+  public static final String OF_MEMBER =
+      "it is specific to one member; set it in that member's configuration file";
+
+  public static final String UNLISTED = "it is not listed in create_replica_methods";
+
   private static final String NOT_YET = "it is not supported";
 
   public static final String IS_PARAMETER =
@@ -34,6 +39,8 @@ public final class IgnoredKeys {
   public static final Map<String, String> RESTAPI =
       Map.ofEntries(
           Map.entry("ciphers", "Java's default cipher suites are used"),
+          Map.entry("handshake_timeout", NEEDLESS),
+          Map.entry("request_timeout", NEEDLESS),
           Map.entry("request_queue_size", NEEDLESS),
           Map.entry("thread_pool_size", NEEDLESS));
 
@@ -89,7 +96,6 @@ public final class IgnoredKeys {
     keys.put("bin_name", "the binaries in postgresql.bin_dir must have their standard names");
     keys.put("post_init", misplaced("bootstrap"));
     keys.put("post_bootstrap", misplaced("bootstrap"));
-    keys.put("rewind", "the agent sets the options of pg_rewind");
     // An unusable data directory is moved aside regardless of these keys.
     keys.put("remove_data_directory_on_rewind_failure", NEEDLESS);
     keys.put("remove_data_directory_on_diverged_timelines", NEEDLESS);
@@ -99,11 +105,6 @@ public final class IgnoredKeys {
     keys.put("database", "the agent always connects to the database postgres");
     keys.put("config_base_name", "the configuration file is always postgresql.conf");
     keys.put("krbsrvname", NOT_YET);
-    for (var kind : Set.of("parameters", "pg_hba", "pg_ident")) {
-      for (var role : Set.of("primary", "replica", "standby_leader")) {
-        keys.put(kind + "_" + role, NOT_YET);
-      }
-    }
     return Map.copyOf(keys);
   }
 }

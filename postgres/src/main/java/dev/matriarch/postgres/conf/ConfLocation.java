@@ -37,6 +37,7 @@ public record ConfLocation(Path dataDir, Path directory, Optional<Path> custom) 
   static final String HBA = "pg_hba.conf";
   static final String IDENT = "pg_ident.conf";
 
+  static final String HOSTS = "pg_hosts.conf";
   static final String COPY = ".backup";
   private static final String POINTER =
       """

@@ -3,15 +3,17 @@ package dev.matriarch.postgres.conf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.matriarch.config.dynamic.EffectiveRouting;
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.dynamic.RoutingKeys;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.Subnet;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SettingsRole;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 
-/** The client authentication rules of one member with PostgreSQL. */
+/** The client authentication rules of one member as the primary, to which PgBouncer leads. */
 public record EffectiveHba(AgentSettings settings, DynamicSettings dynamic) {
   /**
    * The configured lines, unless there are none or the server has rejected them; otherwise the
@@ -22,7 +24,7 @@ public record EffectiveHba(AgentSettings settings, DynamicSettings dynamic) {
   public String text() throws IOException {
     var postgres = settings.postgresql().orElseThrow();
     var place = ConfLocation.of(postgres);
-    var configured = postgres.pgHba().isEmpty() ? dynamic.pgHba() : postgres.pgHba();
+    var configured = RoleSettings.of(SettingsRole.PRIMARY, dynamic, postgres).hba();
     return configured.isEmpty()
             || !HbaCheck.bySyntax(configured).isEmpty()
             || new RejectedHba(place).reason(configured).isPresent()

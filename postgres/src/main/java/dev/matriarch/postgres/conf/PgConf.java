@@ -248,6 +248,20 @@ public record PgConf(ConfLocation place, PgVersion version) {
     }
   }
 
+  /** Gives these managed settings the values in {@code all}, and removes those that it lacks. */
+  public Result update(Set<String> names, Map<String, String> all) {
+    WRITING.lock();
+    try {
+      var old = read();
+      var text = old.isOurs() ? old : takenOver();
+      return new Result.Written(saveIfChanged(old, text.keeping(names, ConfText.of(place, all))));
+    } catch (IOException | IllegalArgumentException e) {
+      return new Result.NotWritten("could not write the PostgreSQL configuration: " + e);
+    } finally {
+      WRITING.unlock();
+    }
+  }
+
   /** Replaces {@code primary_conninfo} only if it still is {@code expected}. */
   public Result replaceUpstream(String expected, Conninfo upstream) {
     return edit(
@@ -429,6 +443,18 @@ public record PgConf(ConfLocation place, PgVersion version) {
   /** Writes {@code pg_ident.conf}; no lines: the file is the operator's and left alone. */
   public Result writeIdent(List<String> lines) {
     return writeLines(ConfLocation.IDENT, lines);
+  }
+
+  /** As {@link #writeIdent}, for {@code pg_hosts.conf} if this version has it. */
+  public Result writeHosts(List<String> lines) {
+    return writeLines(ConfLocation.HOSTS, version.traits().hasHostsFile() ? lines : List.of());
+  }
+
+  /** The parameter that the server needs to find the file of {@link #writeHosts}, if any. */
+  public Map<String, String> hostsFile(List<String> lines) {
+    return version.traits().hasHostsFile() && place.isOutside() && !lines.isEmpty()
+        ? Map.of("hosts_file", place.file(ConfLocation.HOSTS).toString())
+        : Map.of();
   }
 
   /** See {@link ConfLocation#keepCopies}. */

@@ -44,6 +44,7 @@ import java.util.stream.Collectors;
  *     has replaced the directory
  * @param configFile {@code postgresql.conf} if it is not in the data directory
  * @param archive who can fetch missing WAL
+ * @param options further arguments
  */
 public record Rewind(
     Path binDir,
@@ -53,7 +54,8 @@ public record Rewind(
     RebuildMark mark,
     Optional<Path> configFile,
     Archive archive,
-    CrashRecovery recovery) {
+    CrashRecovery recovery,
+    List<String> options) {
   /** A checkpoint may take long; {@link SourceWatch} detects a lost source. */
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofDays(1);
 
@@ -284,6 +286,7 @@ public record Rewind(
     var major = PgVersion.majorOf(dataDir).orElse(ServerTraits.OLDEST);
     argv.add(binDir.resolve("pg_rewind").toString());
     argv.add("--progress");
+    argv.addAll(options);
     argv.add("--target-pgdata=" + dataDir);
     argv.add(
         "--source-server="

@@ -136,7 +136,8 @@ class LoginTriggerTest {
             host.postgres.resources().mark(),
             Optional.empty(),
             Rewind.Archive.NONE,
-            new CrashRecovery(tools.binaries(), tools.user(), copy, PATIENCE));
+            new CrashRecovery(tools.binaries(), tools.user(), copy, PATIENCE),
+            List.of());
     var source =
         new Rewind.Source(host.endpoint(), host.settings().rewind().orElseThrow(), 1, false);
 

@@ -72,27 +72,7 @@ class PgConnectionTest {
 
   private static PostgresSettings listening(String addresses) {
     var settings = primary.settings();
-    return new PostgresSettings(
-        addresses,
-        settings.port(),
-        settings.connectAddress(),
-        settings.dataDir(),
-        settings.configDir(),
-        settings.customConf(),
-        settings.binDir(),
-        settings.pgpass(),
-        settings.superuser(),
-        settings.replication(),
-        settings.rewind(),
-        settings.lookup(),
-        settings.useUnixSocket(),
-        settings.useUnixSocketRepl(),
-        settings.parameters(),
-        settings.pgHba(),
-        settings.pgIdent(),
-        settings.usePgRewind(),
-        settings.basebackup(),
-        settings.pgCtlTimeout());
+    return settings.withListenAddresses(addresses);
   }
 
   /**

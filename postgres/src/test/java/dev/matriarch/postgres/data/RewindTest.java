@@ -470,7 +470,8 @@ class RewindTest {
                 TestPrograms.BINARIES,
                 OsUser.of(target.dataDir()),
                 target.dataDir(),
-                Duration.ofMinutes(1)))
+                Duration.ofMinutes(1)),
+            List.of())
         .from(
             new Rewind.Source(source.endpoint(), PgFixture.REWIND, timeline, false),
             watch,

@@ -99,6 +99,7 @@ public final class SyncScene implements AutoCloseable {
             site.generation(),
             site.feed(),
             site.revision(),
+            site.isStandbyLeader(),
             site.repositoryWasRead(),
             site.restoredCopy(),
             site.bootstrapActivity(),

@@ -159,27 +159,7 @@ class SyncSettingWriterTest {
   }
 
   private static PostgresSettings withPrograms(PostgresSettings of, Path directory) {
-    return new PostgresSettings(
-        of.listenAddresses(),
-        of.port(),
-        of.connectAddress(),
-        of.dataDir(),
-        of.configDir(),
-        of.customConf(),
-        Optional.of(directory),
-        of.pgpass(),
-        of.superuser(),
-        of.replication(),
-        of.rewind(),
-        of.lookup(),
-        of.useUnixSocket(),
-        of.useUnixSocketRepl(),
-        of.parameters(),
-        of.pgHba(),
-        of.pgIdent(),
-        of.usePgRewind(),
-        of.basebackup(),
-        of.pgCtlTimeout());
+    return of.withBinDir(Optional.of(directory));
   }
 
   private void look() {

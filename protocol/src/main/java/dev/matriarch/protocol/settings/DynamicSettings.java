@@ -61,6 +61,7 @@ public record DynamicSettings(
     SlotSettings slots,
     SortedMap<String, String> parameters,
     List<String> pgHba,
+    ServerKeys serverKeys,
     SortedMap<String, List<String>> scripts,
     Optional<BackupSettings> backup,
     Optional<StandbyCluster> standbyCluster,
@@ -95,6 +96,7 @@ public record DynamicSettings(
         .slots(SlotSettings.DEFAULT)
         .parameters(Collections.emptySortedMap())
         .pgHba(List.of())
+        .serverKeys(ServerKeys.NONE)
         .scripts(Collections.emptySortedMap())
         .routing(RoutingSettings.NONE)
         .security(Security.OFF);

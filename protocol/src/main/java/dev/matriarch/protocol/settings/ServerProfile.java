@@ -14,7 +14,8 @@ import java.util.stream.Stream;
  * The component names are part of the wire format.
  *
  * @param parameters a value that could be a secret is replaced by {@link #HIDDEN} and its hash
- * @param exempt the parameters that may differ on this member
+ * @param exempt the parameters that may differ on this member, and the keys of the files that
+ *     depend on its role
  * @param memberAddresses those of all members, as this one resolves them
  * @param software the version of each extension, library and collation provider, and the missing
  *     locales of databases
@@ -42,7 +43,7 @@ public record ServerProfile(
   /** A sentence for each. A built-in parameter that only one minor version has is no difference. */
   public List<String> parameterDifferences(ServerProfile leader) {
     return differing(parameters, leader.parameters)
-        .filter(it -> !exempt.contains(it) && !leader.exempt.contains(it))
+        .filter(it -> !mayDiffer(it, leader))
         .filter(it ->
             it.contains(".") || (parameters.containsKey(it) && leader.parameters.containsKey(it)))
         .map(it ->
@@ -69,6 +70,9 @@ public record ServerProfile(
 
   /** A sentence for each. The rules for a single member differ by design. */
   public List<String> ruleDifferences(ServerProfile leader) {
+    if (mayDiffer(ServerKeys.HBA, leader)) {
+      return List.of();
+    }
     var own = sharedRules(leader);
     var theirs = leader.sharedRules(this);
     var found = lineDifferences(own, theirs);
@@ -79,7 +83,13 @@ public record ServerProfile(
 
   /** A sentence for each. The order of these lines has no effect. */
   public List<String> mapDifferences(ServerProfile leader) {
-    return maps.flatMap(own -> leader.maps.map(it -> lineDifferences(own, it))).orElse(List.of());
+    return maps.filter(_ -> !mayDiffer(ServerKeys.IDENT, leader))
+        .flatMap(own -> leader.maps.map(it -> lineDifferences(own, it)))
+        .orElse(List.of());
+  }
+
+  private boolean mayDiffer(String name, ServerProfile leader) {
+    return exempt.contains(name) || leader.exempt.contains(name);
   }
 
   private static List<String> lineDifferences(List<Rule> own, List<Rule> leaders) {

@@ -7,6 +7,8 @@ import dev.matriarch.postgres.conf.PoolerHba;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.ServerKeys;
+import dev.matriarch.protocol.settings.SettingsRole;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -54,7 +56,7 @@ public record LoginReview(PostgresHost host, DynamicSettings before, DynamicSett
     }
     if (!pooled.isEmpty()
         && after.security().pgbouncerHba()
-        && (enablesRules || !before.pgHba().equals(after.pgHba()))) {
+        && (enablesRules || !primaryHba(before).equals(primaryHba(after)))) {
       try {
         all.addAll(lockouts(enablesRules));
       } catch (IOException e) {
@@ -62,6 +64,13 @@ public record LoginReview(PostgresHost host, DynamicSettings before, DynamicSett
       }
     }
     return all;
+  }
+
+  private List<String> primaryHba(DynamicSettings dynamic) {
+    return dynamic
+        .serverKeys()
+        .lines()
+        .getOrDefault(SettingsRole.PRIMARY.key(ServerKeys.HBA), dynamic.pgHba());
   }
 
   private List<String> lockouts(boolean enablesRules) throws IOException {

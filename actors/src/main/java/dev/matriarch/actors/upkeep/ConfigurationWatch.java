@@ -1,6 +1,8 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.takeover.DroppedKeys;
 import dev.matriarch.postgres.CommitGuard;
 import dev.matriarch.postgres.ConfigurationReview;
 import dev.matriarch.postgres.PostgresHost;
@@ -11,12 +13,17 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.MemberStatus;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +43,12 @@ public final class ConfigurationWatch {
   private static final int SHOWN_MAX = 10;
 
   private record Subject(
-      DynamicSettings dynamic, PostgresSettings own, Instant startedAt, boolean restartPending) {}
+      DynamicSettings dynamic,
+      Map<String, Object> inEtcd,
+      boolean hasPatroni,
+      PostgresSettings own,
+      Instant startedAt,
+      boolean restartPending) {}
 
   private record Reviewed(Subject subject, List<Long> modified, Duration at, List<String> found) {}
 
@@ -60,12 +72,31 @@ public final class ConfigurationWatch {
         && node.postgres().observed().map(Observation::seen).orElse(null)
             instanceof Observation.Seen.Up(var status, _)) {
       var pending = !status.pendingRestart().isEmpty();
-      var subject = new Subject(node.dynamic(), host.settings(), status.startedAt(), pending);
+      var subject =
+          new Subject(
+              node.dynamic(),
+              node.record()
+                  .filter(ClusterRecord::usesEtcd)
+                  .map(ClusterRecord::config)
+                  .orElse(Map.of()),
+              !node.members().all().values().stream().allMatch(MemberStatus::runsMatriarch),
+              host.settings(),
+              status.startedAt(),
+              pending);
 
       checks.run(now, () -> check(subject, now));
     } else {
       checks.suspend(now.plus(LOOK_EVERY)); // clients may be waiting for what an operation begins
     }
+  }
+
+  /** Patroni's commands write to etcd unchecked. Without Patroni, an unknown key is a tool's. */
+  private static List<String> droppedKeys(Subject subject) {
+    var config = new HashMap<>(subject.inEtcd());
+    if (!subject.hasPatroni()) {
+      config.keySet().removeAll(DynamicSettingsReader.foreignKeys(config));
+    }
+    return DroppedKeys.of(config).stream().map("in etcd, "::concat).toList();
   }
 
   private void check(Subject subject, Duration now) throws SQLException, IOException {
@@ -81,7 +112,8 @@ public final class ConfigurationWatch {
         .isPresent()) {
       return;
     }
-    var found = review.problems(subject.dynamic(), subject.restartPending());
+    var found = new ArrayList<>(review.problems(subject.dynamic(), subject.restartPending()));
+    found.addAll(droppedKeys(subject));
     found.stream().filter(it -> !before.contains(it)).forEach(LOG::warn);
     for (var number = 0; number < SHOWN_MAX; number++) {
       problems.report(

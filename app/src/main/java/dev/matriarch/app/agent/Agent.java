@@ -9,6 +9,7 @@ import dev.matriarch.app.agent.log.JournalEncoder;
 import dev.matriarch.app.agent.log.Logging;
 import dev.matriarch.app.callback.Callbacks;
 import dev.matriarch.app.configuration.AgentFile;
+import dev.matriarch.app.configuration.TakeoverCheck;
 import dev.matriarch.app.tls.AgentTls;
 import dev.matriarch.app.tls.CertificateRequests;
 import dev.matriarch.app.tls.Expiry;
@@ -178,6 +179,10 @@ public final class Agent {
         }
         yield switch (AgentFile.takeover(settings)) {
           case Takeover.Begin(var inForce, var notes) -> {
+            var dropped = TakeoverCheck.obstacle(inForce, warnings);
+            if (dropped.isPresent()) {
+              yield cannotStart(dropped.get());
+            }
             // With etcd, these settings apply only if etcd has lost the dynamic configuration.
             notes.stream().filter(_ -> settings.store().isEmpty()).forEach(LOG::warn);
             yield new Agent(new MemberFile(source, inForce, rest), tls, launcher).runUntilStopped();

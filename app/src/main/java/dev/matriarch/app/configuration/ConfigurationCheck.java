@@ -3,6 +3,7 @@ package dev.matriarch.app.configuration;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.PrintedConfiguration;
@@ -12,6 +13,7 @@ import dev.matriarch.postgres.process.ParameterTrial;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.sync.SyncVersions;
+import dev.matriarch.protocol.settings.SettingsRole;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -33,7 +35,7 @@ public final class ConfigurationCheck {
     return switch (AgentFile.read(source)) {
       case AgentFile.Usable(var settings, _, _, var warnings) -> {
         warn(warnings, command);
-        yield checkOnHost(settings, shows, command);
+        yield checkOnHost(settings, warnings, shows, command);
       }
       case AgentFile.Refused(var problems, var warnings) -> {
         warn(warnings, command);
@@ -44,16 +46,20 @@ public final class ConfigurationCheck {
   }
 
   /** Runs the checks that depend on this host: its data directory and its PostgreSQL binaries. */
-  private static int checkOnHost(AgentSettings settings, boolean shows, CommandLine command) {
+  private static int checkOnHost(
+      AgentSettings settings, List<String> warnings, boolean shows, CommandLine command) {
     settings.postgresql().ifPresent(it -> warn(it.withoutPassword(), command));
     switch (AgentFile.takeover(settings)) {
-      case Takeover.Begin(var inForce, var notes) -> {
-        // As at startup: with etcd, the dynamic configuration comes from there.
-        if (settings.store().isEmpty()) {
-          warn(notes, command);
+      case Takeover.Begin(var onDisk, var notes) -> {
+        var takeover = TakeoverCheck.of(onDisk, warnings);
+        warn(settings.store().isEmpty() ? notes : takeover.notes(), command);
+        warn(invalidHba(takeover.inForce()), command);
+        warn(unsupportedSettings(takeover.inForce()), command);
+        var refusal = takeover.unread().or(takeover::refusal);
+        if (refusal.isPresent()) {
+          command.getErr().println(refusal.get());
+          return 1;
         }
-        warn(invalidHba(inForce), command);
-        warn(unsupportedSettings(inForce), command);
       }
       case Takeover.Unreadable(var reason) -> warn(List.of(reason), command);
       case Takeover.Unusable(var reason) -> {
@@ -90,10 +96,14 @@ public final class ConfigurationCheck {
                   Stream.concat(
                       binaries.version().traits().untested().stream(),
                       SyncVersions.problem(binaries.version(), dynamic).stream()),
-                  new ParameterTrial(binaries)
-                      .refused(EffectiveParameters.of(dynamic, local, settings.scope())).stream()
-                          .flatMap(List::stream)
-                          .map(it -> it.sentence(binaries.version())))
+                  Stream.of(SettingsRole.values())
+                      .map(it -> RoleSettings.of(it, dynamic, local))
+                      .map(it -> EffectiveParameters.of(it.dynamic(), it.local(), settings.scope()))
+                      .distinct()
+                      .flatMap(it -> new ParameterTrial(binaries).refused(it).stream())
+                      .flatMap(List::stream)
+                      .map(it -> it.sentence(binaries.version())))
+              .distinct()
               .toList();
       case PgBinaries.Search.Missing _ -> List.of();
     };

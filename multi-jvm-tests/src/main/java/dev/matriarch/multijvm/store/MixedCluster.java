@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Three PostgreSQL servers and three etcd servers. Either Patroni or Matriarch manages each member.
@@ -34,9 +35,18 @@ final class MixedCluster implements AutoCloseable {
 
   /** Starts with Patroni on all members, bootstrapped with these settings. */
   static MixedCluster ofPatroni(ClusterSettings settings) {
+    return ofPatroni(settings, _ -> "");
+  }
+
+  /**
+   * As above.
+   *
+   * @param more top-level keys for both files of a member
+   */
+  static MixedCluster ofPatroni(ClusterSettings settings, Function<JvmNode, String> more) {
     var mixed = new MixedCluster(TestCluster.onVirtualNetwork("takeover", 3, settings));
     try {
-      mixed.begin(settings);
+      mixed.begin(settings, more);
       return mixed;
     } catch (RuntimeException | Error e) {
       mixed.close();
@@ -44,13 +54,16 @@ final class MixedCluster implements AutoCloseable {
     }
   }
 
-  private void begin(ClusterSettings settings) {
+  private void begin(ClusterSettings settings, Function<JvmNode, String> more) {
     var folder = cluster.folder();
     var etcd = EtcdServers.start(ETCD, cluster.network()::join, folder);
     cluster.useEtcd(etcd.hosts());
     for (var node : cluster.nodes()) {
       var yaml = PatroniMember.file(node.name(), node.place(), folder, etcd.hosts(), settings);
-      patroni.put(node.name(), PatroniMember.with(node.name(), node.place(), folder, yaml));
+      node.edit(it -> it + more.apply(node));
+      patroni.put(
+          node.name(),
+          PatroniMember.with(node.name(), node.place(), folder, yaml + more.apply(node)));
     }
     patroni.values().forEach(PatroniMember::start);
     await("a cluster of Patroni", this::isWhole);

@@ -57,7 +57,11 @@ public final class PatroniMember {
 
   /** Older versions take {@code synchronous_mode: quorum} for asynchronous replication. */
   public static boolean hasQuorumMode() {
-    return Integer.parseInt(version().replaceFirst("[.].*", "")) >= 4;
+    return major() >= 4;
+  }
+
+  public static int major() {
+    return Integer.parseInt(version().replaceFirst("[.].*", ""));
   }
 
   /**

@@ -69,6 +69,8 @@ public final class Node {
   /** Delays the warm-up of the election code, which should not compete with the agent's startup. */
   private static final Duration WARM_UP_AFTER = Duration.ofSeconds(5);
 
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
+
   /** The messages of this actor. */
   public sealed interface Command {}
 
@@ -89,6 +91,10 @@ public final class Node {
   public record IsIdle(ActorRef<Boolean> replyTo) implements Command {}
 
   record RestartActors(String because) implements Command {}
+
+  record RestartIfIdle(String because) implements Command {}
+
+  record RestartPostponed(String because) implements Command {}
 
   record LeadershipChanged(ElectionView view) implements Command {}
 
@@ -147,6 +153,7 @@ public final class Node {
   private final Optional<PostgresHost> host;
   private final ActorRef<Passwords.Command> passwords;
   private boolean anotherLeads;
+  private boolean isRestartPostponed;
 
   private Node(ActorContext<Command> context, Parts parts) {
     this.context = context;
@@ -185,7 +192,10 @@ public final class Node {
                 LeadershipActors.withEtcd(context, settings, book, listeners, access, it, renew))
             .orElseGet(() -> LeadershipActors.withElection(context, settings, book, listeners));
     var election = leadership.requests();
-    joiner = context.spawn(Joiner.create(self, book, renew), "joiner");
+    joiner =
+        context.spawn(
+            Joiner.create(self, book, renew, because -> actor.tell(new RestartIfIdle(because))),
+            "joiner");
     var _ = context.spawn(LinkRecovery.create(book), "lines");
     probe =
         leadership
@@ -344,6 +354,27 @@ public final class Node {
         context.getLog().warn("restarting the agent's components: {}", because);
         parts.ending().set(Ending.RENEWED);
         yield Behaviors.stopped();
+      }
+      case RestartIfIdle(var because) -> {
+        context.ask(
+            Boolean.class,
+            supervisor,
+            IDLE_TIMEOUT,
+            Supervisor.IsIdle::new,
+            (isIdle, _) ->
+                Boolean.TRUE.equals(isIdle)
+                    ? new RestartActors(because)
+                    : new RestartPostponed(because));
+        yield Behaviors.same();
+      }
+      case RestartPostponed(var because) -> {
+        if (!isRestartPostponed) {
+          context
+              .getLog()
+              .info("the agent's components restart after the current operation: {}", because);
+        }
+        isRestartPostponed = true;
+        yield Behaviors.same();
       }
       case WarmUpElection() -> {
         ElectionWarmUp.begin(

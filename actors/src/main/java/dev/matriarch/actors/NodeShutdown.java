@@ -61,6 +61,8 @@ record NodeShutdown(
       case Node.Won _,
           Node.Shutdown(),
           Node.RestartActors _,
+          Node.RestartIfIdle _,
+          Node.RestartPostponed _,
           Node.NoLeaderElected(),
           Node.Ask _,
           Node.Rotate _,

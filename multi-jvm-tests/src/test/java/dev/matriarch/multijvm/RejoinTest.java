@@ -9,6 +9,7 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.trial.Trial;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,6 +104,60 @@ class RejoinTest {
           () -> toldBy(next).getLast().equals("on_role_change primary trial"));
       assertThat(toldBy(old)).last().asString().endsWith(" replica trial");
     }
+  }
+
+  /**
+   * The other agents restart while that of the leader is frozen, and form a Pekko cluster without
+   * it. The first by name joins theirs only once it hears from both.
+   */
+  @Test
+  void aFormerPrimaryFinishesItsRewindBeforeItRestartsItsComponents() throws IOException {
+    var old = CLUSTER.node(1);
+    if (!CLUSTER.awaitHealthy().equals(old)) {
+      old.operate("switchover", "--candidate", old.name(), "--force");
+      CLUSTER.awaitHealthy();
+    }
+    var others = CLUSTER.others(old);
+    var before = asideOf(old);
+    OsProcess.signal("STOP", titled(old, "walsender"));
+    old.execute("CREATE TABLE unsent AS SELECT 1 AS n");
+    old.freezeAgent();
+    others.forEach(JvmNode::killAgent);
+    others.forEach(JvmNode::start);
+    var next = CLUSTER.awaitHealthy(others);
+    var third = others.get(1 - others.indexOf(next));
+    // pg_rewind copies the whole of a file that it does not know.
+    try (var file = new RandomAccessFile(next.dataDir().resolve("large").toFile(), "rw")) {
+      file.setLength(2L << 30);
+    }
+    var mark = old.logMark();
+
+    third.freezeAgent();
+    old.thawAgent();
+    CLUSTER.await(
+        "the rewind",
+        TestCluster.TIMEOUT,
+        () -> old.dataDir().resolve("large").toFile().length() > 0);
+    var rewind = titled(old, "pg_rewind");
+    OsProcess.signal("STOP", rewind);
+    Files.delete(next.dataDir().resolve("large"));
+    third.thawAgent();
+    CLUSTER.await(
+        "the wish to restart",
+        TestCluster.TIMEOUT,
+        () -> old.logSince(mark).stream().anyMatch(it -> it.contains("formed a connection group")));
+    OsProcess.signal("CONT", rewind);
+
+    CLUSTER.awaitHealthy();
+    assertThat(String.join("\n", old.logSince(mark)))
+        .containsSubsequence("pg_rewind completed", "restarting the agent's components");
+    assertThat(asideOf(old)).isEqualTo(before);
+  }
+
+  private static long[] titled(JvmNode node, String title) {
+    return LongStream.of(OsProcess.of(node.dataDir()))
+        .filter(pid -> OsProcess.title(pid).contains(title))
+        .toArray();
   }
 
   @Test
@@ -239,10 +294,7 @@ class RejoinTest {
    */
   private static long partWithWalOfItsOwn(JvmNode old) {
     var others = CLUSTER.others(old);
-    var senders =
-        LongStream.of(OsProcess.of(old.dataDir()))
-            .filter(pid -> OsProcess.title(pid).contains("walsender"))
-            .toArray();
+    var senders = titled(old, "walsender");
     assertThat(senders).hasSize(2);
     OsProcess.signal("STOP", senders);
     old.execute("CREATE TABLE left_behind AS SELECT generate_series(1, 1000) AS n");

@@ -43,6 +43,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   private final NodeId self;
   private final AddressBook book;
   private final Consumer<String> restart;
+  private final Consumer<String> restartIfIdle;
   private final Cluster cluster;
   private FormationView.ActorSystemInstance own;
   private SortedMap<NodeId, FormationView.ActorSystemInstance> others = new TreeMap<>();
@@ -50,11 +51,16 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   private Duration askedAt = Duration.ZERO;
 
   private Joiner(
-      ActorContext<Command> context, NodeId self, AddressBook book, Consumer<String> restart) {
+      ActorContext<Command> context,
+      NodeId self,
+      AddressBook book,
+      Consumer<String> restart,
+      Consumer<String> restartIfIdle) {
     super(context);
     this.self = self;
     this.book = book;
     this.restart = restart;
+    this.restartIfIdle = restartIfIdle;
     cluster = Cluster.get(context.getSystem());
     own = instance(cluster);
   }
@@ -63,11 +69,14 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
    * Creates the actor.
    *
    * @param restart restarts the actor system; takes the reason
+   * @param restartIfIdle the same, unless that would interrupt work on PostgreSQL. An agent in a
+   *     cluster of its own still reaches the others, so it can wait for any time
    */
-  public static Behavior<Command> create(NodeId self, AddressBook book, Consumer<String> restart) {
+  public static Behavior<Command> create(
+      NodeId self, AddressBook book, Consumer<String> restart, Consumer<String> restartIfIdle) {
     return Behaviors.withTimers(timers -> {
       timers.startTimerWithFixedDelay(new Look(), LOOK_EVERY);
-      return Behaviors.setup(context -> new Joiner(context, self, book, restart));
+      return Behaviors.setup(context -> new Joiner(context, self, book, restart, restartIfIdle));
     });
   }
 
@@ -121,7 +130,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
           join(address(endpoint), "joining %s in".formatted(peer));
         }
       }
-      case Formation.Action.Restart(var because) -> restart.accept(because);
+      case Formation.Action.Restart(var because) -> restartIfIdle.accept(because);
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.trial.ReportedFailover;
 import dev.matriarch.multijvm.trial.Trial;
 import java.io.IOException;
@@ -93,6 +94,36 @@ class SwitchoverTest {
           .as("%s", told)
           .contains("stopped", "suspected", "fenced", "chosen", "promoted", "attached");
     }
+  }
+
+  /** The checkpoint outlasts the answer of the REST API. */
+  @Test
+  void theCommandWaitsForALongCheckpointWhileClientsWrite() {
+    var old = CLUSTER.leader();
+    var checkpointer =
+        Long.parseLong(
+            old.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+                .getFirst());
+    OsProcess.signal("STOP", checkpointer);
+    try (var command =
+        old.terminal("switchover", "--force")
+            .start(CLUSTER.logs().resolve("long-checkpoint.log"))) {
+      try {
+        CLUSTER.await(
+            "the command's report of the checkpoint",
+            TestCluster.TIMEOUT,
+            () ->
+                command.log().tail(5).contains("is waiting for a checkpoint")
+                    || !command.isAlive());
+        old.execute("CREATE TABLE during_checkpoint ()");
+      } finally {
+        OsProcess.signal("CONT", checkpointer);
+      }
+
+      assertThat(command.awaitExit(ANSWER)).as(command.log().tail(20)).isZero();
+      assertThat(command.log().tail(30)).contains("Successfully switched over");
+    }
+    assertThat(CLUSTER.awaitHealthy()).isNotEqualTo(old);
   }
 
   /**

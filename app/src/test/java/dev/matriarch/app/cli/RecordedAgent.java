@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 
@@ -31,6 +33,7 @@ final class RecordedAgent implements AutoCloseable {
   private final HttpServer server;
   private final Map<String, String> recorded;
   private final Map<String, Map<String, String>> changes = new ConcurrentHashMap<>();
+  private final Queue<String> passing = new ConcurrentLinkedQueue<>();
   private final List<String> posted = new CopyOnWriteArrayList<>();
   private final List<String> authorized = new CopyOnWriteArrayList<>();
 
@@ -53,11 +56,19 @@ final class RecordedAgent implements AutoCloseable {
     changes.put(path, said);
   }
 
+  /** After the first change request, the next responses of {@code /cluster}, each given once. */
+  void meanwhile(String... clusters) {
+    passing.addAll(List.of(clusters));
+  }
+
   private void answer(HttpExchange exchange) throws IOException {
     var said = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
     var path = exchange.getRequestURI().getPath();
     var method = exchange.getRequestMethod();
     var body = recorded.getOrDefault(method + " " + path, recorded.getOrDefault(path, "503 null"));
+    if (path.equals("/cluster") && !posted.isEmpty()) {
+      body = Optional.ofNullable(passing.poll()).orElse(body);
+    }
     if (!method.equals("GET") && !path.equals(CHECK)) {
       posted.add("%s %s".formatted(exchange.getRequestURI(), said));
       recorded.putAll(changes.getOrDefault(path, Map.of()));

@@ -3,12 +3,14 @@ package dev.matriarch.app.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.golden.Golden;
+import dev.matriarch.protocol.operator.OperatorAnswer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -266,6 +268,58 @@ final class SwitchoverDialogTest {
     var invoked = Invoked.run("switchover", "--force", "-c", file.toString());
     assertThat(invoked.err()).isEmpty();
     assertThat(agent.authorized()).containsExactly("Basic YWRtaW46c2VjcmV0");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          true  | db2 | 0 | Successfully switched over to "db2"
+          false | db2 | 0 | Successfully switched over to "db2"
+          true  | db1 | 1 | no other member was promoted. See the log of db1
+          false | db1 | 1 | Switchover status unknown after 20 seconds
+          """)
+  void aSwitchoverThatOutlastsItsAnswerIsFollowed(
+      boolean isReported, String leader, int status, String result) throws IOException {
+    var cluster =
+        """
+        {"scope": "main", "conditions": [%s], "members": [
+          {"name": "db1", "role": "%s", "state": "running", "host": "h", "api_url": "http://AGENT"},
+          {"name": "db2", "role": "%s", "state": "running", "host": "h", "api_url": "http://AGENT"}]}
+        """;
+    var text = "db1: the switchover to db2 is waiting for a checkpoint";
+    var note =
+        "{\"code\": \"procedure_running\", \"severity\": \"note\", \"text\": \"%s\"}"
+            .formatted(text);
+    var before = cluster.formatted("", "leader", "replica");
+    var unknown = "503 " + OperatorAnswer.unknown("switchover", Duration.ofSeconds(20)).text();
+    try (var slow =
+        RecordedAgent.start(
+            Map.of(
+                "/cluster",
+                before,
+                "/patroni",
+                Golden.read("patroni.json"),
+                "/switchover",
+                unknown))) {
+      slow.after(
+          "/switchover",
+          Map.of(
+              "/cluster",
+              leader.equals("db1") ? before : cluster.formatted("", "replica", "leader")));
+      if (isReported) {
+        var during = cluster.formatted(note, "leader", "replica");
+        slow.meanwhile(during, during);
+      }
+
+      var invoked = Invoked.run("switchover", "--force", "--url", slow.url());
+
+      assertThat(invoked.out() + invoked.err()).contains(result);
+      assertThat(invoked.out().contains(text)).isEqualTo(isReported);
+      assertThat(invoked.status()).isEqualTo(status);
+      assertThat(slow.posted()).hasSize(1);
+    }
   }
 
   private Invoked run(String... arguments) {

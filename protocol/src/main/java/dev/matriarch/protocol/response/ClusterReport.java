@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.condition.SwitchoverNote;
 import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
@@ -173,6 +174,14 @@ public record ClusterReport(
         .filter(it -> it.code().equals(ConditionCode.CLUSTER_STOPPED.text()))
         .findFirst()
         .flatMap(ConditionReport::member);
+  }
+
+  /** What a switchover or failover that takes long is doing. */
+  public Optional<String> switchoverInProgress() {
+    return conditions.orElse(List.of()).stream()
+        .filter(it -> SwitchoverNote.matches(it.code(), it.text()))
+        .map(ConditionReport::text)
+        .findFirst();
   }
 
   public boolean verifiesServers() {

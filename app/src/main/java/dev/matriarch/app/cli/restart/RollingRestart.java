@@ -4,6 +4,7 @@ import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.protocol.operator.RollingRestartRules;
 import dev.matriarch.protocol.operator.RollingRestartRules.Step;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.response.ClusterReport.Member;
@@ -133,7 +134,11 @@ public final class RollingRestart {
         .waiting()
         .until(() -> RollingRestartRules.slotsNotRecovered(slotsBefore, agents.slots(leader)));
     var start = ServerStart.of(agents, leader);
-    var reply = agents.post(leader, "/switchover", Map.of("leader", leader.name()));
+    var reply =
+        new SlowSwitchover(agents, Kind.SWITCHOVER, Optional.of(leader.name()), out)
+            .outcome(
+                agents.post(leader, "/switchover", Map.of("leader", leader.name())),
+                Optional.empty());
     if (reply.status() != 200) {
       throw new CliFailure(
           "%s was not restarted: Switchover failed, details: %d, %s"

@@ -1,5 +1,6 @@
 package dev.matriarch.app.cli.switchover;
 
+import dev.matriarch.app.cli.restart.SlowSwitchover;
 import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.Connection;
@@ -11,6 +12,7 @@ import dev.matriarch.app.table.MemberListing;
 import dev.matriarch.protocol.backup.ArchivedCommits;
 import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.operator.SwitchoverPolicy;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.response.ArchiveEnd;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.io.PrintWriter;
@@ -97,7 +99,7 @@ record SwitchoverDialog(
             .or(() -> chosen.flatMap(cluster::member))
             .flatMap(ClusterReport.Member::knownApiUrl)
             .map(Connection::address);
-    if (!send(executor, chosen, body)) {
+    if (!send(executor, present, chosen, body)) {
       return;
     }
     var after = TargetCluster.cluster(agents, scopes);
@@ -116,12 +118,20 @@ record SwitchoverDialog(
   }
 
   private boolean send(
-      Optional<URI> executor, Optional<String> candidate, Map<String, Object> body) {
+      Optional<URI> executor,
+      Optional<String> leader,
+      Optional<String> candidate,
+      Map<String, Object> body) {
     Supplier<AgentClient.Reply> request = () -> agents.post(executor, "/" + action, body);
     var reply =
         action == Action.SWITCHOVER && !dialect.isPatroni()
             ? new PrewarmProgress(agents, candidate, out).during(request)
             : request.get();
+    if (!dialect.isPatroni()) {
+      var kind = action == Action.SWITCHOVER ? Kind.SWITCHOVER : Kind.FAILOVER;
+      executor.ifPresent(agents::prefer);
+      reply = new SlowSwitchover(agents, kind, leader, out).outcome(reply, candidate);
+    }
     if (reply.status() != 200 && reply.status() != 202) {
       var title = action == Action.SWITCHOVER ? "Switchover" : "Failover";
       var failure = "%s failed, details: %d, %s".formatted(title, reply.status(), reply.text());

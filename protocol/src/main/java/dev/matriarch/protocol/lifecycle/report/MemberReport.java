@@ -179,6 +179,7 @@ public final class MemberReport {
             ReachRules.condition(node, now).stream(),
             CureRules.condition(node).stream(),
             RebuildRules.condition(node).stream(),
+            node.switchover().flatMap(it -> it.note(now)).stream(),
             FeedRules.problem(node).map(ConditionCode.UPSTREAM_UNUSABLE::of).stream(),
             new PinnedData(node).condition().stream(),
             WriteRules.diskProblem(node).map(ConditionCode.DISK_FULL::of).stream(),

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.request;
 
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.condition.SwitchoverNote;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.health.WriteRules;
 import dev.matriarch.protocol.lifecycle.leadership.LeadershipRules;
@@ -213,11 +214,17 @@ public final class SwitchoverRules {
                   plan.request().kind(),
                   plan.request().candidate().orElse(primary.get()),
                   primary.get()));
-        } else if (hasLasted(patience.plus(prewarmWait()))) {
+        } else if (hasLasted(patience.plus(prewarmWait())) && !isCarriedOutElsewhere()) {
           fail("the leader did not step down. See the leader's log.");
         }
       }
     }
+  }
+
+  private boolean isCarriedOutElsewhere() {
+    return others(turn.node()).values().stream()
+        .flatMap(it -> it.conditions().orElse(List.of()).stream())
+        .anyMatch(it -> SwitchoverNote.matches(it.code(), it.text()));
   }
 
   private Duration prewarmWait() {

@@ -5,6 +5,8 @@ import static dev.matriarch.protocol.lifecycle.DrivenNode.B;
 import static dev.matriarch.protocol.lifecycle.DrivenNode.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.SwitchoverNote;
 import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -320,8 +322,11 @@ class SwitchoverRulesTest {
   @Test
   void aLongCheckpointIsWaitedFor() {
     ask(TO_B, false);
+    assertThat(node.state.switchover().orElseThrow().note(node.now)).isEmpty();
     node.pass(PATIENCE.plus(STOP_TIMEOUT));
     assertThat(node.answers()).isEmpty();
+    assertThat(node.state.switchover().orElseThrow().note(node.now).map(Condition::text))
+        .contains("the switchover to b is waiting for a checkpoint");
 
     checkpointEnds(false);
     assertOver(failed("the checkpoint before the shutdown has not completed in time"));
@@ -395,6 +400,20 @@ class SwitchoverRulesTest {
     node.members(Statuses.primary(B, AT, 4));
     assertOver(SWITCHED);
     assertThat(operations()).isEmpty();
+  }
+
+  @Test
+  void throughEtcdALeaderThatStillRunsItsCheckpointIsNoFailure() {
+    askThroughEtcd();
+    var leader = Statuses.primary(C, AT, 3);
+    var note = SwitchoverNote.of("switchover", B, "waiting for a checkpoint");
+    node.members(B_STREAMS, leader.withConditions(Optional.of(List.of(note))));
+    node.pass(PATIENCE.multipliedBy(3));
+    assertThat(node.answers()).isEmpty();
+    assertThat(node.state.switchover().orElseThrow().note(node.now)).isEmpty();
+
+    node.members(B_STREAMS, leader);
+    assertOver(failed("the leader did not step down. See the leader's log."));
   }
 
   @Test

@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.request;
 
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.SwitchoverNote;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
@@ -23,6 +25,9 @@ public record Switchover(
     Optional<Position> fetched,
     boolean elected,
     Optional<String> loss) {
+  /** Most switchovers have ended by then. */
+  private static final Duration REPORT_AFTER = Duration.ofSeconds(5);
+
   public Switchover(Plan plan, Duration now) {
     this(plan, 0, now, Optional.empty(), false, Optional.empty());
   }
@@ -47,6 +52,15 @@ public record Switchover(
 
   public SwitchoverStep step() {
     return plan.steps().get(index);
+  }
+
+  /** Tells those who wait for a slow switchover that this agent is still carrying it out. */
+  public Optional<Condition> note(Duration now) {
+    var activity = step() == SwitchoverStep.CHECKPOINT ? "waiting for a checkpoint" : "in progress";
+    return step() != SwitchoverStep.AWAIT_OTHER_AGENT
+            && now.minus(plan.begunAt()).compareTo(REPORT_AFTER) >= 0
+        ? Optional.of(SwitchoverNote.of(plan.request().kind().noun(), plan.successor(), activity))
+        : Optional.empty();
   }
 
   public Switchover next(Duration now) {

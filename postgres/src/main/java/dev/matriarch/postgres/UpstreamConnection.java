@@ -3,11 +3,13 @@ package dev.matriarch.postgres;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.Conninfo;
+import dev.matriarch.postgres.conf.HostAddress;
 import dev.matriarch.postgres.conf.PgConf;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.file.PgPass;
 import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -15,6 +17,8 @@ import dev.matriarch.protocol.postgres.UpstreamSettingText;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.sync.IncarnationName;
+import java.io.IOException;
+import java.util.Collection;
 import java.util.Optional;
 
 /** How the local standby connects to its upstream: connection string, name and slot. */
@@ -63,11 +67,12 @@ public record UpstreamConnection(PostgresHost host) {
     var login = new LibpqLogin(host);
     var wanted =
         Conninfo.of(
-            server,
-            login.unlocked(replication),
-            current.applicationName().orElseThrow(),
-            host.settings().pgpass(),
-            Conninfo.STREAM);
+                server,
+                login.unlocked(replication),
+                current.applicationName().orElseThrow(),
+                host.settings().pgpass(),
+                Conninfo.STREAM)
+            .resolved();
     if (UpstreamSettingText.tlsOptions(wanted.format())
         .equals(UpstreamSettingText.tlsOptions(current.conninfo()))) {
       return new Outcome.Done("unchanged");
@@ -93,6 +98,43 @@ public record UpstreamConnection(PostgresHost host) {
         });
   }
 
+  /**
+   * Replaces a running standby's {@link HostAddress} if the name no longer has it. That ends the
+   * stream, and a name may rotate among addresses. So one that works stays, unless it has become
+   * that of another member, as when containers are recreated.
+   */
+  public void updateAddress(InstanceStatus.Standby standby, Collection<Endpoint> members)
+      throws IOException {
+    var conninfo = standby.upstream().conninfo();
+    var server = standby.upstream().endpoint().filter(members::contains);
+    var old = server.map(_ -> UpstreamSettingText.parse(conninfo).get(HostAddress.KEYWORD));
+    if (old.isEmpty()) {
+      return;
+    }
+    var name = server.orElseThrow().host();
+    var current = HostAddress.all(name);
+    if (current.isEmpty()
+        || current.contains(old.get())
+        || (standby.isStreaming()
+            && members.stream()
+                .filter(it -> it.port() == server.get().port() && !it.host().equals(name))
+                .noneMatch(it -> HostAddress.all(it.host()).contains(old.get())))) {
+      return;
+    }
+    var next = HostAddress.replaced(conninfo, old.get(), HostAddress.of(name));
+    var outcome =
+        host.withTools(tools ->
+            switch (new PgConf(ConfLocation.of(host.settings()), tools.binaries().version())
+                .replaceUpstream(conninfo, next)) {
+              case PgConf.Result.NotWritten(var reason) -> new Outcome.Failed(reason);
+              case PgConf.Result.Written(var changed) ->
+                  changed ? new PgReload(host.dataDir()).run() : new Outcome.Done("unchanged");
+            });
+    if (outcome instanceof Outcome.Failed(var reason)) {
+      throw new IOException(reason);
+    }
+  }
+
   private Conninfo conninfo(DynamicSettings dynamic, Upstream upstream, String applicationName) {
     var name =
         upstream.source().isPresent()
@@ -105,7 +147,10 @@ public record UpstreamConnection(PostgresHost host) {
             name,
             host.settings().pgpass(),
             Conninfo.STREAM);
-    return upstream.source().map(it -> conninfo.toPrimaryAmong(it.hosts())).orElse(conninfo);
+    return upstream
+        .source()
+        .map(it -> conninfo.toPrimaryAmong(it.hosts()))
+        .orElseGet(conninfo::resolved);
   }
 
   /**

@@ -22,6 +22,7 @@ import dev.matriarch.actors.upkeep.StandbyIdentityWatch;
 import dev.matriarch.actors.upkeep.StreamTlsWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
 import dev.matriarch.actors.upkeep.UnarchivedWalWatch;
+import dev.matriarch.actors.upkeep.UpstreamAddressWatch;
 import dev.matriarch.actors.upkeep.VolumeWatch;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WraparoundWatch;
@@ -116,6 +117,7 @@ public final class LocalServer {
   private final ChecksumWatch checksums;
   private final CollationWatch collations;
   private final StreamTlsWatch streamTls;
+  private final UpstreamAddressWatch upstreamAddress;
   private final StandbyIdentityWatch identity;
   private final Problems problems;
   private final ConfigurationBackup configurationBackup;
@@ -164,6 +166,7 @@ public final class LocalServer {
     checksums = new ChecksumWatch(host, problems);
     collations = new CollationWatch(host, problems);
     streamTls = new StreamTlsWatch(host, problems);
+    upstreamAddress = new UpstreamAddressWatch(host, problems);
     identity = new StandbyIdentityWatch(host, problems);
     sync = new SyncKeeper(host, problems, reports, events);
     writes = new WriteAttempts(host, inbox);
@@ -347,6 +350,7 @@ public final class LocalServer {
     checksums.look(node, now);
     collations.look(node, now);
     streamTls.look(node, now);
+    upstreamAddress.look(node, now);
     identity.look(node, now);
     stalls.look(node, now);
     ahead.look(node, now);

@@ -8,6 +8,8 @@ import dev.matriarch.actors.event.EventRecorder;
 import dev.matriarch.app.agent.log.JournalEncoder;
 import dev.matriarch.app.agent.log.Logging;
 import dev.matriarch.app.callback.Callbacks;
+import dev.matriarch.app.client.AddressFile;
+import dev.matriarch.app.client.BackgroundResolver;
 import dev.matriarch.app.configuration.AgentFile;
 import dev.matriarch.app.configuration.TakeoverCheck;
 import dev.matriarch.app.tls.AgentTls;
@@ -22,6 +24,7 @@ import dev.matriarch.http.RestServer;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.postgres.condition.Problems;
+import dev.matriarch.postgres.conf.HostAddress;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
@@ -215,6 +218,13 @@ public final class Agent {
     try {
       // Java starts the thread for the timeouts of all futures at the first one.
       var _ = new CompletableFuture<>().orTimeout(1, TimeUnit.MILLISECONDS);
+      BackgroundResolver.saveTo(new AddressFile(settings.cluster().dataDir()));
+      // Commands need this name, which the agent itself never looks up.
+      BackgroundTask.start(
+          "dns",
+          () -> {
+            var _ = HostAddress.all(settings.restApi().connectAddress().host());
+          });
       BackgroundTask.start("java-files", JavaFiles::load);
       BackgroundTask.start("heap", new HeapTarget()::maintain);
 

@@ -91,6 +91,11 @@ public class Connection {
       return urls.stream().map(Connection::address).toList();
     }
     var files = files(environment);
+    files.stream()
+        .flatMap(it -> it.agentDir().stream())
+        .findFirst()
+        .map(AddressFile::new)
+        .ifPresent(BackgroundResolver::fallBackOn);
     return files.stream()
         .filter(KnownAgent::hasAddress)
         .findFirst()

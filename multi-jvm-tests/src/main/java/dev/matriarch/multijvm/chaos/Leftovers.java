@@ -20,7 +20,7 @@ public final class Leftovers {
   private static final Pattern KNOWN =
       Pattern.compile(
           "data|state|pgpass|lost[+]found|\\.s\\.PGSQL\\.[0-9]+(\\.lock)?"
-              + "|state/(voter\\.json(\\.lock|\\.reserve)?|pgpass|(members|passwords)\\.json|control)"
+              + "|state/(voter\\.json(\\.lock|\\.reserve)?|pgpass|(addresses|members|passwords)\\.json|control)"
               + "|state/(pgbackrest|pg_service)\\.conf|state/control/(events\\.jsonl|started-with)"
               + "|state/control/(guardian\\.(fifo|pid|log)|postgresql\\.log(\\.1)?|reserved-timelines"
               + "|synchronous-standby-names|own-directories|member-slots|replaced-slots|data-volume"

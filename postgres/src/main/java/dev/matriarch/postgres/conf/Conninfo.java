@@ -97,6 +97,13 @@ public record Conninfo(
     return new Conninfo(host, user, applicationName, passfile, all);
   }
 
+  /** With the {@link HostAddress} of its one host, if there is one. May block briefly. */
+  public Conninfo resolved() {
+    var all = new TreeMap<>(options);
+    HostAddress.of(host.host()).ifPresent(it -> all.put(HostAddress.KEYWORD, it));
+    return new Conninfo(host, user, applicationName, passfile, all);
+  }
+
   /** Takes the application name from the {@link ServiceFile}, and cannot connect without it. */
   public Conninfo byService() {
     var all = new TreeMap<>(options);
@@ -156,7 +163,7 @@ public record Conninfo(
   }
 
   /** Quoting by libpq's rules: a backslash before a quote and before a backslash. */
-  private static String pair(String keyword, String value) {
+  static String pair(String keyword, String value) {
     return value.matches("[A-Za-z0-9_./:-]+")
         ? keyword + "=" + value
         : keyword + "='" + value.replace("\\", "\\\\").replace("'", "\\'") + "'";

@@ -264,9 +264,12 @@ public record PgConf(ConfLocation place, PgVersion version) {
 
   /** Replaces {@code primary_conninfo} only if it still is {@code expected}. */
   public Result replaceUpstream(String expected, Conninfo upstream) {
-    return edit(
-        CONNINFO,
-        it -> it.has(CONNINFO, expected) ? it.with(Map.of(CONNINFO, format(upstream))) : it);
+    return replaceUpstream(expected, format(upstream));
+  }
+
+  /** The same with the whole text. */
+  public Result replaceUpstream(String expected, String next) {
+    return edit(CONNINFO, it -> it.has(CONNINFO, expected) ? it.with(Map.of(CONNINFO, next)) : it);
   }
 
   /**

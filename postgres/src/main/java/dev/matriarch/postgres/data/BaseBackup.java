@@ -143,6 +143,7 @@ public record BaseBackup(
                     source.applicationName(),
                     passFile,
                     Conninfo.COPY)
+                .resolved()
                 .with(SessionSettings.withoutTimeouts(server))
                 .format());
     argv.add("--pgdata=" + dataDir);

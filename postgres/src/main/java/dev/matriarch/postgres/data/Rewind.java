@@ -292,6 +292,7 @@ public record Rewind(
         "--source-server="
             + Conninfo.of(
                     source.server(), source.role(), PgConnection.SHORT_JOB, passFile, Conninfo.COPY)
+                .resolved()
                 .with(SessionSettings.forReader(new ServerTraits(major)))
                 .format("postgres"));
     configFile.ifPresent(file -> argv.add("--config-file=" + file));

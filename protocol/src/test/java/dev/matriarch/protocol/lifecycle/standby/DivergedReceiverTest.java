@@ -70,15 +70,15 @@ class DivergedReceiverTest {
         node.end();
       }
       node.now = node.now.plusMillis(100);
-      node.see(withReceiver(Optional.of(tenths).filter(it -> it % 5 == 4)));
+      node.see(withReceiver(LEADER, Optional.of(tenths).filter(it -> it % 5 == 4)));
     }
   }
 
   private static Seen retrying() {
-    return withReceiver(Optional.of(2));
+    return withReceiver(LEADER, Optional.of(2));
   }
 
-  private static Seen withReceiver(Optional<Integer> pid) {
+  static Seen withReceiver(Endpoint sender, Optional<Integer> pid) {
     var end = Optional.of(new Lsn(9));
     var receiver =
         pid.map(it ->
@@ -88,11 +88,11 @@ class DivergedReceiverTest {
                 Samples.TIMELINE,
                 end,
                 end,
-                Optional.of(LEADER),
+                Optional.of(sender),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty()));
-    var upstream = new InstanceStatus.UpstreamSetting("", Optional.of("a"), Optional.of(LEADER));
+    var upstream = new InstanceStatus.UpstreamSetting("", Optional.of("a"), Optional.of(sender));
     return Samples.up(
         new InstanceStatus.Standby(
             Samples.TIMELINE, end, end, Optional.empty(), false, upstream, receiver));

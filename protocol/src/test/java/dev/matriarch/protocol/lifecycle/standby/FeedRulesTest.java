@@ -9,6 +9,8 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.lifecycle.Samples;
+import dev.matriarch.protocol.lifecycle.Statuses;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.Operation;
@@ -16,11 +18,14 @@ import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** An election on a delayed replica. The simulator has cascades. */
+/** What the cascades of the simulator do not reach. */
 class FeedRulesTest {
   private static final Ballot BALLOT = new Ballot(6, C, StoreId.UNKNOWN);
 
@@ -45,6 +50,37 @@ class FeedRulesTest {
     assertThat(node.state.work().busy()).isEmpty();
     assertThat(node.report().replication().fencedFor()).contains(BALLOT);
     assertThat(node.report().position()).isEmpty();
+  }
+
+  @ParameterizedTest(name = "the same receiver: {0}")
+  @ValueSource(booleans = {false, true})
+  void onlyALastingStreamKeepsAStandbyWithItsParent(boolean lasts) {
+    var node = new DrivenNode();
+    var parent = new Endpoint("10.0.0.3", 5432);
+    node.tags = new Tags(Map.of("replicatefrom", "c"));
+    node.members(
+        Statuses.primary(B, new Endpoint("10.0.0.2", 5432), Samples.TIMELINE),
+        Statuses.streaming(new Incarnation(C, 1), parent, "0/9")
+            .withTimeline(Optional.of(Samples.TIMELINE))
+            .withUpstream(Optional.of(B)));
+    node.lease(new LeaseView.Theirs(B, Samples.record(Samples.TIMELINE)));
+
+    for (var tenths = 0; tenths < 40; tenths++) {
+      if (!node.state.work().isIdle()) {
+        node.end();
+      }
+      node.now = node.now.plusMillis(100);
+      var receiver = Optional.of(tenths / 5);
+      var phase = tenths % 5;
+      node.see(
+          DivergedReceiverTest.withReceiver(
+              parent, receiver.filter(_ -> phase == 4 || (lasts && phase == 3))));
+      if (tenths == 20) {
+        assertThat(node.state.cascade().parent()).contains(C);
+      }
+    }
+
+    assertThat(node.state.cascade().parent().isPresent()).isEqualTo(lasts);
   }
 
   @Test

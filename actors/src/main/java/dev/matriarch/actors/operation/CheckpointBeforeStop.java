@@ -70,7 +70,9 @@ public final class CheckpointBeforeStop {
           return count > 0 ? done : failed;
         }
       }
-      if (HostClock.now().minus(began).compareTo(SHORT) < 0) {
+      // Another one, and that of the shutdown, may take as long again.
+      var took = HostClock.now().minus(began);
+      if (took.compareTo(SHORT) < 0 || began.plus(took.multipliedBy(3)).compareTo(end) > 0) {
         break;
       }
     }

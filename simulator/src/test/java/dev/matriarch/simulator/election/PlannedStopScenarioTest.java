@@ -12,8 +12,8 @@ class PlannedStopScenarioTest {
 
   @Test
   void thePrimaryCommitsUntilTheCheckpointHasCompleted() {
-    stopAgent(4_000_000);
-    cluster.pass(3_000_000);
+    stopAgent(10_000_000);
+    cluster.pass(9_000_000);
     var acknowledged = cluster.world.commits.count();
     cluster.pass(900_000);
     assertThat(cluster.world.commits.count()).isGreaterThan(acknowledged);
@@ -24,7 +24,7 @@ class PlannedStopScenarioTest {
   @Test
   void aCheckpointThatDoesNotEndOnlyDelaysTheStop() {
     stopAgent(600_000_000);
-    anotherLeadsWithin(31_000_000);
+    anotherLeadsWithin(91_000_000);
   }
 
   @Test

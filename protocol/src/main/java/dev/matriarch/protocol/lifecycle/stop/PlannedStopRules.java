@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.stop;
 
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.request.PlannedStop.Cause;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
@@ -81,19 +82,20 @@ public final class PlannedStopRules {
     if (!isPlanned(turn.node(), cause)) {
       return true;
     }
-    var until = turn.after(cause.checkpointLimit());
+    var limit = checkpointLimit(turn.node(), cause);
+    var began = turn.stop.since().filter(_ -> cause == Cause.AGENT_STOP).orElse(turn.now);
+    var until = began.plus(turn.scaled(limit));
     if (turn.plannedStop.isEmpty()) {
       turn.plannedStop =
           Optional.of(new PlannedStop(cause, Optional.empty(), until, List.of(), Optional.empty()));
       turn.info("running a checkpoint before the shutdown");
-      turn.emit(new NodeEffect.RunCheckpoint(turn.scaled(cause.checkpointLimit().minus(LISTING))));
+      turn.emit(new NodeEffect.RunCheckpoint(turn.scaled(limit.minus(LISTING))));
     }
     var stop = turn.plannedStop.orElseThrow();
-    if (stop.cause() != cause) {
-      if (cause != Cause.AGENT_STOP) {
-        return false;
-      }
+    if (cause == Cause.AGENT_STOP) {
       stop = stop.takenOver(cause, until);
+    } else if (stop.cause() != cause) {
+      return false;
     }
     if (stop.checkpoint().isEmpty() && turn.hasCome(stop.checkpointUntil())) {
       turn.warn(PlannedStop.LATE_CHECKPOINT.reason());
@@ -101,6 +103,16 @@ public final class PlannedStopRules {
     }
     turn.plannedStop = Optional.of(stop);
     return stop.checkpoint().isPresent();
+  }
+
+  /**
+   * Without a synchronous standby, an agent that stops needs the time for its standbys to receive
+   * the last commits.
+   */
+  private static Duration checkpointLimit(NodeState node, Cause cause) {
+    return cause == Cause.AGENT_STOP && node.syncSet().filter(it -> it.copies() > 1).isEmpty()
+        ? AgentStop.SHORT_CHECKPOINT
+        : cause.checkpointLimit();
   }
 
   /** Lets the members prepare their pause, while a switchover does something else. */

@@ -15,6 +15,8 @@ import dev.matriarch.protocol.lifecycle.request.AgentStopRules;
 import dev.matriarch.protocol.lifecycle.request.WalSenderWait;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
+import dev.matriarch.protocol.lifecycle.state.request.PlannedStop;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
@@ -36,6 +38,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The planned stop of the leader a, in a cluster without PgBouncer. */
@@ -43,6 +46,8 @@ class PlannedStopRulesTest {
   private static final Endpoint AT = new Endpoint("127.0.0.1", 1);
   private static final ClusterRecord RECORD = Samples.record(5, A, 3);
   private static final Incarnation DATA_OF_B = new Incarnation(B, 2);
+  private static final ClusterRecord SYNCHRONOUS =
+      RECORD.withSync(Optional.of(new SyncSet(Set.of(new Incarnation(A, 1), DATA_OF_B), 2)));
 
   private final DrivenNode node = new DrivenNode();
 
@@ -58,7 +63,7 @@ class PlannedStopRulesTest {
   void aCheckpointComesFirstAndTheWaitForSendersIsLimited(boolean agentStops) {
     ask(agentStops);
     assertThat(node.drain(NodeEffect.OnOperation.class))
-        .containsExactly(new NodeEffect.RunCheckpoint(ofSeconds(29)));
+        .containsExactly(new NodeEffect.RunCheckpoint(ofSeconds(agentStops ? 29 : 89)));
     node.take(new NodeInput.CheckpointEnded(node.now, true));
     node.passDrain();
     assertThat(stops()).containsExactly(StopMode.DRAINING);
@@ -73,11 +78,15 @@ class PlannedStopRulesTest {
     assertThat(stops()).containsExactly(StopMode.DRAINING);
   }
 
-  @ParameterizedTest(name = "the agent stops: {0}")
-  @ValueSource(booleans = {false, true})
-  void theCheckpointIsWaitedForHalfAMinute(boolean agentStops) {
+  @ParameterizedTest(name = "the agent stops: {0}, with a synchronous standby: {1}")
+  @CsvSource({"false, false, 90", "true, true, 90", "true, false, 30"})
+  void clientsWriteDuringTheCheckpointUpToItsLimit(
+      boolean agentStops, boolean isSynchronous, int seconds) {
+    if (isSynchronous) {
+      node.leads(SYNCHRONOUS);
+    }
     ask(agentStops);
-    commitsFor(29);
+    commitsFor(seconds - 1);
     assertThat(stops()).isEmpty();
     commitsFor(1);
     node.passDrain();
@@ -95,6 +104,27 @@ class PlannedStopRulesTest {
     assertThat(stops()).isEmpty();
     node.pass(Duration.ofMillis(1));
     assertThat(stops()).containsExactly(StopMode.DRAINING);
+  }
+
+  @Test
+  void anAgentThatLosesItsSynchronousStandbyEndsALongWaitForTheCheckpoint() {
+    node.leads(SYNCHRONOUS);
+    ask(true);
+    commitsFor(40);
+    assertThat(stops()).isEmpty();
+
+    node.leads(RECORD.withSync(Optional.of(new SyncSet(Set.of(new Incarnation(A, 1)), 1))));
+    node.passDrain();
+
+    assertThat(stops()).containsExactly(StopMode.DRAINING);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10, 100", "60, 100", "300, 340"})
+  void theShutdownOfAStoppingAgentHasTimeLeftAfterTheCheckpoint(int pgCtlTimeout, int seconds) {
+    assertThat(AgentStop.shutdownLimit(ofSeconds(pgCtlTimeout)))
+        .isEqualTo(ofSeconds(seconds))
+        .isGreaterThan(PlannedStop.Cause.AGENT_STOP.checkpointLimit());
   }
 
   @Test
@@ -192,8 +222,7 @@ class PlannedStopRulesTest {
     ask(true);
     assertThat(WalSenderWait.of(node.state))
         .isEqualTo(new WalSenderWait(ofSeconds(5), Set.of(), Set.of(B)));
-    var set = new SyncSet(Set.of(new Incarnation(A, 1), DATA_OF_B), 2);
-    node.leads(RECORD.withSync(Optional.of(set)));
+    node.leads(SYNCHRONOUS);
     assertThat(WalSenderWait.of(node.state))
         .isEqualTo(new WalSenderWait(ofSeconds(1), Set.of(), Set.of()));
   }

@@ -2,6 +2,8 @@ package dev.matriarch.protocol.lifecycle.state.request;
 
 import dev.matriarch.protocol.model.NodeId;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -23,15 +25,17 @@ public record AgentStop(
   /** For an immediate shutdown and the release of the lease. */
   private static final Duration AFTER_SHUTDOWN = Duration.ofSeconds(15);
 
-  private static final Duration EXIT_AT_LEAST = Duration.ofSeconds(90);
+  /** The wait for the checkpoint that leaves the shutdown all of {@code pg_ctl_timeout}. */
+  public static final Duration SHORT_CHECKPOINT = Duration.ofSeconds(30);
 
   /**
    * How long after the request the shutdown of a primary becomes an immediate one, at the latest.
    */
   public static Duration shutdownLimit(Duration pgCtlTimeout) {
-    return PlannedStop.Cause.AGENT_STOP
-        .checkpointLimit()
-        .plus(pgCtlTimeout)
+    return Collections.max(
+            List.of(
+                PlannedStop.Cause.AGENT_STOP.checkpointLimit(),
+                SHORT_CHECKPOINT.plus(pgCtlTimeout)))
         .plus(SHUTDOWN_AT_LEAST);
   }
 
@@ -40,7 +44,6 @@ public record AgentStop(
    * {@code pg_ctl_timeout} this must be less than the unit's {@code TimeoutStopSec}.
    */
   public static Duration exitLimit(Duration pgCtlTimeout) {
-    var limit = shutdownLimit(pgCtlTimeout).plus(AFTER_SHUTDOWN);
-    return limit.compareTo(EXIT_AT_LEAST) > 0 ? limit : EXIT_AT_LEAST;
+    return shutdownLimit(pgCtlTimeout).plus(AFTER_SHUTDOWN);
   }
 }

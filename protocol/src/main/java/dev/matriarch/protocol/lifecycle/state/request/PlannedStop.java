@@ -31,9 +31,10 @@ public record PlannedStop(
   public enum Cause {
     /** It can be refused and has no deadline, so it need not risk a long shutdown checkpoint. */
     SWITCHOVER(Duration.ofMinutes(5)),
-    RESTART(Duration.ofSeconds(30)),
+    RESTART(Duration.ofSeconds(90)),
     UPGRADE(Duration.ofSeconds(30)),
-    AGENT_STOP(Duration.ofSeconds(30));
+    /** As long as the agent's time to exit allows; see {@link AgentStop#shutdownLimit}. */
+    AGENT_STOP(Duration.ofSeconds(90));
 
     private final Duration checkpointLimit;
 
@@ -41,7 +42,7 @@ public record PlannedStop(
       this.checkpointLimit = checkpointLimit;
     }
 
-    /** How long the checkpoint is waited for. */
+    /** How long the checkpoint is waited for. The shutdown waits for the rest, without clients. */
     public Duration checkpointLimit() {
       return checkpointLimit;
     }

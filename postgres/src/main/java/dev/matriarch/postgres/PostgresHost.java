@@ -20,6 +20,7 @@ import dev.matriarch.postgres.file.PromotionFile;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.guardian.Guardian;
 import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.DisplacedPostmaster;
 import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PgStop;
@@ -363,7 +364,15 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         fallback);
   }
 
+  public Optional<DisplacedPostmaster> displaced() {
+    return DisplacedPostmaster.find(resources.guardian());
+  }
+
   public Outcome stop(boolean immediate) {
+    var displaced = displaced();
+    if (displaced.isPresent()) {
+      return displaced.get().stop(IMMEDIATE_STOP_TIMEOUT);
+    }
     return immediate
         ? new PgStop(dataDir(), PgStop.Mode.IMMEDIATE, IMMEDIATE_STOP_TIMEOUT).run()
         : stopFast(List.of(), PgStop.DRAIN);

@@ -42,7 +42,7 @@ record Shutdown(PostgresHost host, NodeInbox inbox, NodeState node) {
           .ifPresent(this::beforeStop);
     }
     var outcome =
-        switch (mode) {
+        switch (host.displaced().isPresent() ? StopMode.IMMEDIATE : mode) {
           case IMMEDIATE -> host.stop(true);
           case FAST -> host.stopFast(slots(), PgStop.DRAIN);
           case FAILING -> stopFailing();

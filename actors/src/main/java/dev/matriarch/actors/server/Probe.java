@@ -9,6 +9,7 @@ import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.postgres.process.DisplacedPostmaster;
 import dev.matriarch.postgres.process.IdleReplay;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.postgres.process.ServerProcesses;
@@ -136,6 +137,7 @@ public final class Probe {
     proposed = look.proposed();
     clearUpOnce();
     Optional<RunningPostmaster> running = Optional.empty();
+    var lostLockFile = false;
     Seen seen;
     try {
       if (host.resources().mark().isOf(RebuildMark.Work.FOUNDING)) {
@@ -145,6 +147,9 @@ public final class Probe {
       // First, so that a new ID is never reported with the state of the directory before it.
       var unreadable = readGeneration();
       running = RunningPostmaster.find(host.dataDir());
+      lostLockFile =
+          running.isEmpty()
+              && host.displaced().filter(DisplacedPostmaster::hasLostLockFile).isPresent();
       seen = seen(running, look.record());
       if (unreadable.isPresent()) {
         seen = withoutGeneration(seen, running.isPresent(), unreadable.get());
@@ -170,7 +175,9 @@ public final class Probe {
         // Last, so that data which this marker hides is never reported without the reason.
         seen instanceof Seen.NoData none && !none.remains()
             ? Optional.empty()
-            : host.resources().mark().ahead());
+            : host.resources().mark().ahead(),
+        Optional.empty(),
+        lostLockFile);
   }
 
   private Optional<KeptWal> readKeptWal() {

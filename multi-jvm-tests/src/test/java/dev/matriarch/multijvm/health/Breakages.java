@@ -182,6 +182,7 @@ final class Breakages {
               "member_unreachable",
               WRITES_RESUME,
               it -> it.primary.crash()),
+          cured("primary-data-deleted", WRITES_RESUME, Breakages::deleteData),
           reported("primary-page-damaged", "damaged_pages", PRIMARY_STAYS, Breakages::damagePage),
           reported("primary-read-only", "commits_failing", WRITES_RESUME, Breakages::makeReadOnly),
           reported(
@@ -209,6 +210,13 @@ final class Breakages {
     scene.execute(scene.primary, "DROP DATABASE postgres WITH (FORCE)");
     scene.repairBy(() -> scene.execute(scene.primary, "CREATE DATABASE postgres"));
     Await.pause(WatchedCluster.START_TIMEOUT.plusSeconds(5));
+  }
+
+  /** The rename makes it one step; PostgreSQL would notice only within a minute. */
+  private static void deleteData(Scene scene) {
+    var data = scene.primary.dataDir().toString();
+    OsProcess.require(List.of("sh", "-c", "mv \"$0\" \"$0.gone\" && rm -rf \"$0.gone\"", data));
+    scene.watched.cluster().awaitPrimary(List.of(scene.standby, scene.bystander), Comparison.LIMIT);
   }
 
   /** A table that is rewritten bypasses the shared buffers, so its next reader gets the file. */

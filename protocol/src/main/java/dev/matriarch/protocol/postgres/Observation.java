@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param generation the generation ID in the data directory, or {@link Generation#NONE}
  * @param ahead the stored finding that this data was ahead of the leader's
  * @param kept the complete copy of WAL that a rewind has made, in whatever state the data is
+ * @param lostLockFile the guardian's postmaster serves, but its lock file or directory is gone
  */
 @RecordBuilder
 public record Observation(
@@ -27,7 +28,8 @@ public record Observation(
     Optional<Long> incarnation,
     long generation,
     Optional<String> ahead,
-    Optional<KeptWal> kept)
+    Optional<KeptWal> kept,
+    boolean lostLockFile)
     implements ObservationBuilder.With {
 
   /** Without kept WAL. */
@@ -39,7 +41,16 @@ public record Observation(
       Optional<Long> incarnation,
       long generation,
       Optional<String> ahead) {
-    this(epoch, seen, postmaster, shuttingDown, incarnation, generation, ahead, Optional.empty());
+    this(
+        epoch,
+        seen,
+        postmaster,
+        shuttingDown,
+        incarnation,
+        generation,
+        ahead,
+        Optional.empty(),
+        false);
   }
 
   /** Of a data directory without a generation ID. */

@@ -68,7 +68,8 @@ final class Probe {
             postgres.wal.map(_ -> postgres.replication.incarnation),
             generation(),
             postgres.ahead,
-            postgres.kept.observed());
+            postgres.kept.observed(),
+            false);
     host.agent()
         .later(
             world.delayUs(5_000, 0.02, 200_000),

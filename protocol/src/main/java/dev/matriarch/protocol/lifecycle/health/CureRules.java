@@ -19,6 +19,7 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.LoginAnswer;
 import dev.matriarch.protocol.postgres.LoginFault;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.ServerLog;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.status.Access;
@@ -55,6 +56,13 @@ public final class CureRules {
       turn.cures = turn.cures.needing(Optional.empty());
     }
     var node = turn.node();
+    // PostgreSQL would stop by itself, but only within a minute, and not if the directory was
+    // moved.
+    if (node.postgres().observed().filter(Observation::lostLockFile).isPresent()
+        && isUndisturbed(node)
+        && !(intended instanceof Decision.Resign)) {
+      return new Decision.Stop(true, "postmaster.pid is missing from the data directory");
+    }
     return switch (intended) {
       case Decision.Stay _ when isUndisturbed(node) && hasRole(view) ->
           cure(turn, view).orElse(intended);

@@ -24,6 +24,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ObservationRulesTest {
   @Test
@@ -39,6 +41,35 @@ class ObservationRulesTest {
 
     node.see(stopped);
     assertThat(node.state.work().busy()).contains(Operation.START_PRIMARY);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPrimaryThatHasLostItsLockFileIsStoppedAtOnceExceptInAPause(boolean paused) {
+    var node = new DrivenNode();
+    var record = Samples.record(5, DrivenNode.A, Samples.TIMELINE);
+    node.leadsAsPrimary(record);
+    node.leads(record.withConfig(Map.of("pause", paused), record.ttlMs()));
+    var look =
+        new Observation(
+            node.state.work().epoch(),
+            new Observation.Seen.NoData(false),
+            Optional.empty(),
+            false,
+            Optional.empty());
+
+    node.take(new NodeInput.Observed(node.now, look, true));
+    assertThat(node.state.work().is(Operation.STOP)).as("it may be just starting").isFalse();
+
+    node.take(new NodeInput.Observed(node.now, look.withLostLockFile(true), true));
+    assertThat(node.state.work().is(Operation.STOP)).isEqualTo(!paused);
+    assertThat(node.drain(NodeEffect.ReleaseLease.class)).isEmpty();
+    if (!paused) {
+      node.end();
+      assertThat(node.state.work().busy()).isEmpty();
+      node.see(new Observation.Seen.NoData(false));
+      assertThat(node.drain(NodeEffect.ReleaseLease.class)).hasSize(1);
+    }
   }
 
   @Test

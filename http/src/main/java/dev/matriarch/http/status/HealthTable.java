@@ -186,8 +186,14 @@ final class HealthTable {
     };
   }
 
+  /** A standby leader has its role as soon as it has data, which may take long to start. */
   private static boolean servesAsLeader(NodeSnapshot snapshot) {
-    return leads(snapshot) && snapshot.view().detail().service() != Service.FAILING;
+    var detail = snapshot.view().detail();
+    return leads(snapshot)
+        && detail.service() != Service.FAILING
+        && (snapshot.view().self().role() != PgRole.STANDBY_LEADER
+            || serves(snapshot)
+            || detail.restarting());
   }
 
   private static Optional<String> replicationState(NodeSnapshot snapshot) {

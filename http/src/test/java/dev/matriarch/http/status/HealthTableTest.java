@@ -94,6 +94,16 @@ class HealthTableTest {
     return tests;
   }
 
+  @ParameterizedTest
+  @CsvSource({"STOPPED, false", "STARTING, false", "RUNNING, true"})
+  void aStandbyLeaderPassesOnlyWhileItsServerDoes(PgState state, boolean passes) {
+    var picture = Views.leader().role(PgRole.STANDBY_LEADER).state(state).picture();
+
+    for (var path : List.of("/health", "/standby-leader", "/read-only")) {
+      assertThat(HealthTable.isHealthy(path, NO_QUERY, picture)).as(path).isEqualTo(passes);
+    }
+  }
+
   private static Map<String, Optional<NodeSnapshot>> situations() {
     var all = new LinkedHashMap<String, Optional<NodeSnapshot>>();
     all.put("leader", Views.leader().picture());

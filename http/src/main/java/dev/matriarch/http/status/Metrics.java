@@ -462,6 +462,12 @@ final class Metrics {
     new TreeMap<>(certificates)
         .forEach((key, at) ->
             text.sample(name, Map.of("file", key), Long.toString(at.getEpochSecond())));
+    Optional.ofNullable(certificates.get("restapi.certfile"))
+        .ifPresent(it ->
+            text.gauge(
+                "patroni_restapi_certificate_expiry",
+                "Expiry time of restapi.certfile, in epoch seconds",
+                (double) it.getEpochSecond()));
   }
 
   private Map<String, String> kindOf(Failover it) {

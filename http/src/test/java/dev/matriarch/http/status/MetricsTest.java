@@ -13,6 +13,7 @@ import dev.matriarch.protocol.status.failover.FailoverPhase;
 import dev.matriarch.protocol.status.failover.Rehearsal;
 import dev.matriarch.protocol.status.server.WritePathStatus;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -293,5 +294,18 @@ class MetricsTest {
       samples.put(matcher.group(1), Double.valueOf(matcher.group(2)));
     }
     return samples;
+  }
+
+  @Test
+  void patronisCertificateExpiryIsThatOfTheRestApi() {
+    var expiry =
+        Map.of(
+            "restapi.certfile",
+            Instant.ofEpochSecond(1_900_000_000),
+            "cluster.tls.cafile",
+            Instant.EPOCH);
+
+    assertThat(Metrics.page(Views.IDENTITY, Optional.empty(), Optional.empty(), expiry))
+        .containsPattern("(?m)^patroni_restapi_certificate_expiry\\{.*} 1900000000$");
   }
 }

@@ -4,12 +4,14 @@ import static dev.matriarch.postgres.PgFixture.assertDone;
 import static dev.matriarch.postgres.TestHost.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
+import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.ServedCertificates;
 import dev.matriarch.postgres.os.HostClock;
@@ -22,6 +24,7 @@ import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -190,6 +193,26 @@ class AccessTest {
       assertThat(host.postmaster()).isEqualTo(postmaster);
     } finally {
       kit.shutdownTestKit();
+    }
+  }
+
+  @Test
+  void ownSynchronizedSlotsYieldOnlyIfTheirManagementIsAskedFor() throws Exception {
+    var version = TestPrograms.BINARIES.version();
+    assumeTrue(version.traits().awaitsMissingSlots(version.minor()), "needs the parameter");
+    var config =
+        new HashMap<>(
+            config(Map.of("synchronized_standby_slots", "mine"), REJECT_ALL.split("\n", -1)));
+    config.put("synchronous_mode", "quorum");
+
+    for (var expected : List.of("mine", "")) {
+      assertDone(
+          host.postgres.configure(
+              DynamicSettingsReader.read(config).settings(), RestoreLimit.NONE));
+      eventually(
+          "'%s'".formatted(expected),
+          () -> asAgent("SHOW synchronized_standby_slots").equals(expected));
+      config.put("manage_synchronized_standby_slots", true);
     }
   }
 }

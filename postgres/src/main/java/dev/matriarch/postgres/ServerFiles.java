@@ -46,6 +46,7 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -275,8 +276,8 @@ public record ServerFiles(
     if (keepsSegments) {
       parameters.put(UnarchivedWal.WAL_RECYCLE, "off");
     }
-    if (holdsConsumers(dynamic, conf)) {
-      parameters.putIfAbsent(SynchronizedSlots.PARAMETER, SynchronizedSlots.DERIVED);
+    if (holdsConsumers(dynamic, conf, parameters)) {
+      parameters.put(SynchronizedSlots.PARAMETER, SynchronizedSlots.DERIVED);
     }
     return switch (role) {
       case PgConf.ServerRole.Primary _ -> parameters;
@@ -300,12 +301,15 @@ public record ServerFiles(
     };
   }
 
-  private static boolean holdsConsumers(DynamicSettings dynamic, PgConf conf) {
+  private static boolean holdsConsumers(
+      DynamicSettings dynamic, PgConf conf, Map<String, String> parameters) {
     return dynamic.slots().holdsConsumers()
         && dynamic.useSlots()
         && dynamic.synchronous().mode() != SyncMode.OFF
         && conf.version().traits().awaitsMissingSlots(conf.version().minor())
-        && !conf.isOperators(SynchronizedSlots.PARAMETER);
+        && (dynamic.slots().overridesOperator()
+            || !(parameters.containsKey(SynchronizedSlots.PARAMETER)
+                || conf.isOperators(SynchronizedSlots.PARAMETER)));
   }
 
   private static SortedMap<String, String> cancelable(SortedMap<String, String> parameters) {

@@ -1,5 +1,6 @@
 package dev.matriarch.config.dynamic;
 
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.settings.SlotSettings;
 import java.nio.charset.StandardCharsets;
@@ -49,11 +50,14 @@ final class SlotKeys {
         slots.values().forEach((name, value) -> keys.define(slots, String.valueOf(name), value));
       }
     }
+    var manages =
+        root.read("manage_synchronized_standby_slots", "none", "true or false", Quantity::truth);
     return new SlotSettings(
         keys.physical,
         keys.logical,
         keys.ignored(root),
-        root.flag("manage_synchronized_standby_slots", true),
+        manages.orElse(true),
+        manages.orElse(false),
         SlotSettings.Copying.NONE);
   }
 

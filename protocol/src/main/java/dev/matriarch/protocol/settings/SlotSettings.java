@@ -15,6 +15,7 @@ import java.util.TreeSet;
  * @param logical the permanent logical slots, by name
  * @param ignored slots that the agent never changes
  * @param holdsConsumers the agent manages {@code synchronized_standby_slots}
+ * @param overridesOperator it does so even if the operator has set that parameter
  * @param copying not configured: the agent derives it from the slots that exist
  */
 public record SlotSettings(
@@ -22,6 +23,7 @@ public record SlotSettings(
     SortedMap<String, Logical> logical,
     List<Ignored> ignored,
     boolean holdsConsumers,
+    boolean overridesOperator,
     Copying copying) {
   public static final SlotSettings DEFAULT =
       new SlotSettings(new TreeSet<>(), new TreeMap<>(), List.of(), true, Copying.NONE);
@@ -32,6 +34,15 @@ public record SlotSettings(
 
   /** The key in a logical slot's definition by which the leader records that the slot existed. */
   public static final String CREATED = "created";
+
+  public SlotSettings(
+      SortedSet<String> physical,
+      SortedMap<String, Logical> logical,
+      List<Ignored> ignored,
+      boolean holdsConsumers,
+      Copying copying) {
+    this(physical, logical, ignored, holdsConsumers, false, copying);
+  }
 
   /**
    * A permanent logical slot.
@@ -75,6 +86,6 @@ public record SlotSettings(
   }
 
   public SlotSettings with(Copying next) {
-    return new SlotSettings(physical, logical, ignored, holdsConsumers, next);
+    return new SlotSettings(physical, logical, ignored, holdsConsumers, overridesOperator, next);
   }
 }

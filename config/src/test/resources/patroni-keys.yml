@@ -63,7 +63,7 @@ bootstrap:
     member_slots_ttl: 30min
     slots: {}
     ignore_slots: [{name: a}]
-    standby_cluster: {host: a, port: 1, primary_slot_name: a, restore_command: a, archive_cleanup_command: a, recovery_min_apply_delay: 1, create_replica_methods: [a]}
+    standby_cluster: {host: a, port: 1, primary_slot_name: a, application_name: a, restore_command: a, archive_cleanup_command: a, recovery_min_apply_delay: 1, create_replica_methods: [a]}
     postgresql:
       use_pg_rewind: true
       use_slots: true

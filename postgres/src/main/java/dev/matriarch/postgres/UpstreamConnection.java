@@ -137,9 +137,10 @@ public record UpstreamConnection(PostgresHost host) {
 
   private Conninfo conninfo(DynamicSettings dynamic, Upstream upstream, String applicationName) {
     var name =
-        upstream.source().isPresent()
-            ? StandbyCluster.applicationName(host.agent().name(), host.agent().scope())
-            : applicationName;
+        upstream
+            .source()
+            .map(it -> it.nameOf(host.agent().name(), host.agent().scope()))
+            .orElse(applicationName);
     var conninfo =
         Conninfo.of(
             upstream.postgres(),

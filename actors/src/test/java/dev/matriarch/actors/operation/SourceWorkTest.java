@@ -38,7 +38,8 @@ class SourceWorkTest {
                 "    rewind: {username: missing, password: secret}\n")) {
       var server = fixture.primary("a").endpoint();
       var source =
-          new StandbyCluster(List.of(server), Optional.empty(), new TreeMap<>(), List.of());
+          new StandbyCluster(
+              List.of(server), Optional.empty(), new TreeMap<>(), List.of(), Optional.empty());
       var node =
           new NodeMachine(config -> DynamicSettingsReader.read(config).settings(), 1)
               .started(new LocalMember(host.name(), false, Set.of(host.name()), Map.of(), false));

@@ -23,6 +23,9 @@ final class StandbyClusterKeys {
   private static final Pattern HOST = Pattern.compile("[\\w.:%-]+");
   private static final Pattern SLOT = Pattern.compile("[a-z0-9_]{1,63}");
 
+  /** PostgreSQL changes any other, so that it would not match on the source. */
+  private static final Pattern NAME = Pattern.compile("[ -~]{0,63}");
+
   private StandbyClusterKeys() {}
 
   static Optional<StandbyCluster> read(
@@ -35,12 +38,20 @@ final class StandbyClusterKeys {
             "none",
             "a valid slot name",
             it -> Optional.of(it.toString().strip()).filter(SLOT.asMatchPredicate()));
+    var name =
+        section
+            .read(
+                "application_name",
+                "NAME@SCOPE",
+                "a name of at most 63 printable ASCII characters",
+                it -> Quantity.parameter(it).filter(NAME.asMatchPredicate()))
+            .filter(it -> !it.isEmpty());
     var parameters = new TreeMap<String, String>();
-    for (var name : PARAMETERS) {
+    for (var key : PARAMETERS) {
       section
-          .read(name, "none", "a single value", Quantity::parameter)
+          .read(key, "none", "a single value", Quantity::parameter)
           .filter(it -> !it.isBlank())
-          .ifPresent(it -> parameters.put(name, it));
+          .ifPresent(it -> parameters.put(key, it));
     }
     if (EffectiveTags.delay(parameters).isEmpty()) {
       parameters.remove(Tags.DELAY);
@@ -48,7 +59,7 @@ final class StandbyClusterKeys {
     var methods = section.lines("create_replica_methods");
     section.finish(Map.of(), unused);
     if (StandbyCluster.isIn(Map.of(StandbyCluster.KEY, section.values()))) {
-      return Optional.of(new StandbyCluster(hosts, slot, parameters, methods));
+      return Optional.of(new StandbyCluster(hosts, slot, parameters, methods, name));
     }
     if (section.values().values().stream().anyMatch(Objects::nonNull)) {
       warnings.add("standby_cluster is ignored: it needs host, port or restore_command");

@@ -2,6 +2,7 @@ package dev.matriarch.config.dynamic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.model.NodeId;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,7 @@ class StandbyClusterKeysTest {
         List.<Map<String, Object>>of(
             Map.of("host", "a' sslmode=disable"),
             Map.of("host", "a", "port", 70_000),
+            Map.of("host", "a", "application_name", "a\nb"),
             Map.of("host", "a", "primary_slot_name", "A b"))) {
       assertThat(read(section).warnings())
           .singleElement()
@@ -43,6 +45,21 @@ class StandbyClusterKeysTest {
           .startsWith("standby_cluster.");
       assertThat(read(section).settings().standbyCluster()).isPresent();
     }
+  }
+
+  @Test
+  void anApplicationNameReplacesTheDefaultAndChangesTheConnection() {
+    var named =
+        read(Map.of("host", "a", "application_name", "dr"))
+            .settings()
+            .standbyCluster()
+            .orElseThrow();
+    var plain =
+        read(Map.of("host", "a", "application_name", "")).settings().standbyCluster().orElseThrow();
+
+    assertThat(named.nameOf(new NodeId("b"), "west")).isEqualTo("dr");
+    assertThat(plain.nameOf(new NodeId("b"), "west")).isEqualTo("b@west");
+    assertThat(named.id()).isNotEqualTo(plain.id());
   }
 
   @Test

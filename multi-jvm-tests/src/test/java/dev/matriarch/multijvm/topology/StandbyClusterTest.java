@@ -42,6 +42,9 @@ class StandbyClusterTest {
       var first = east.awaitHealthy();
       var follower = awaitStandby(west, west.nodes());
       assertThat(follower.rest().get("/standby-leader").ok()).isTrue();
+      awaitStream(east, follower.name() + "@%");
+      follower.operate("edit-config", "--force", "-s", "standby_cluster.application_name=dr west");
+      awaitStream(east, "dr west");
       assertThat(follower.rest().get("/leader").ok()).isTrue();
       assertThat(follower.rest().get("/primary").ok()).isFalse();
       assertThat(follower.rest().metric("patroni_standby_leader")).contains(1.0);
@@ -77,13 +80,31 @@ class StandbyClusterTest {
     awaitRow(from, writes);
     assertThat(
             from.leader()
-                .operate("demote-cluster", "--force", "--host", hosts(to), "--port", ports(to)))
+                .operate(
+                    "demote-cluster",
+                    "--force",
+                    "--host",
+                    hosts(to),
+                    "--port",
+                    ports(to),
+                    "--application-name",
+                    "dr"))
         .contains("Success");
     assertThat(to.node(1).operate("promote-cluster", "--force"))
         .contains("accepts no writes", "has all of its WAL", "Success");
     awaitRow(to, writes);
     to.awaitHealthy();
     awaitStandby(from, from.nodes());
+    awaitStream(to, "dr");
+  }
+
+  private static void awaitStream(TestCluster source, String name) {
+    var query =
+        "SELECT state FROM pg_stat_replication WHERE application_name LIKE '%s'".formatted(name);
+    source.await(
+        "a stream named " + name,
+        TestCluster.TIMEOUT,
+        () -> source.leader().query(query).equals(List.of("streaming")));
   }
 
   @Test

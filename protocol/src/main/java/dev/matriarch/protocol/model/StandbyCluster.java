@@ -14,12 +14,14 @@ import java.util.stream.Stream;
  * @param slot on the source, which the operator creates
  * @param parameters recovery parameters, which every member uses
  * @param replicaMethods how the leader copies the source; empty: with {@code pg_basebackup}
+ * @param streamName its {@code application_name}, under which every standby leader streams
  */
 public record StandbyCluster(
     List<Endpoint> hosts,
     Optional<String> slot,
     SortedMap<String, String> parameters,
-    List<String> replicaMethods) {
+    List<String> replicaMethods,
+    Optional<String> streamName) {
   public static final String KEY = "standby_cluster";
 
   /** As in Patroni, a section without any of these keys has no effect. */
@@ -33,7 +35,11 @@ public record StandbyCluster(
   /** Stands for the source where decisions name a member. It changes with the connection. */
   public NodeId id() {
     var place = hosts.isEmpty() ? "WAL archive" : "cluster at " + addresses();
-    return new NodeId("the source " + place + slot.map(" (slot %s)"::formatted).orElse(""));
+    return new NodeId(
+        "the source "
+            + place
+            + slot.map(" (slot %s)"::formatted).orElse("")
+            + streamName.map(" as "::concat).orElse(""));
   }
 
   public String addresses() {
@@ -44,7 +50,13 @@ public record StandbyCluster(
     return parameters.containsKey(Tags.DELAY);
   }
 
-  /** The source must not mistake the standby leader for one of its own members. */
+  public String nameOf(NodeId leader, String scope) {
+    return streamName.orElseGet(() -> applicationName(leader, scope));
+  }
+
+  /**
+   * The default name. The source must not mistake the standby leader for one of its own members.
+   */
   public static String applicationName(NodeId member, String scope) {
     return member + "@" + scope;
   }

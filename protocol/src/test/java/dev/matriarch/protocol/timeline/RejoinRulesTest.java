@@ -62,7 +62,8 @@ class RejoinRulesTest {
   }
 
   private static StandbyCluster source(Endpoint... hosts) {
-    return new StandbyCluster(List.of(hosts), Optional.empty(), new TreeMap<>(), List.of());
+    return new StandbyCluster(
+        List.of(hosts), Optional.empty(), new TreeMap<>(), List.of(), Optional.empty());
   }
 
   private static Rejoin rejoin(Verdict verdict) {

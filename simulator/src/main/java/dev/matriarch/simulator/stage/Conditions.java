@@ -36,7 +36,8 @@ public record Conditions(
           List.of(new Endpoint("source", 5432)),
           Optional.of("standby"),
           Collections.emptySortedMap(),
-          List.of());
+          List.of(),
+          Optional.empty());
 
   /** How long before its deadline a guardian begins to stop PostgreSQL, on the host's clock. */
   public Duration margin() {

@@ -47,6 +47,12 @@ public final class DemoteClusterCommand extends ChangeCommand {
       description = "An existing physical replication slot on the source.")
   private Optional<String> slot = Optional.empty();
 
+  @Option(
+      names = "--application-name",
+      paramLabel = "NAME",
+      description = "The standby leader's application_name on the source. Default: MEMBER@CLUSTER.")
+  private Optional<String> applicationName = Optional.empty();
+
   @Override
   public Integer call() {
     var section = new LinkedHashMap<String, Object>();
@@ -54,6 +60,7 @@ public final class DemoteClusterCommand extends ChangeCommand {
     port.ifPresent(it -> section.put("port", it.matches("[0-9]{1,5}") ? Integer.valueOf(it) : it));
     restoreCommand.ifPresent(it -> section.put("restore_command", it));
     slot.ifPresent(it -> section.put("primary_slot_name", it));
+    applicationName.ifPresent(it -> section.put("application_name", it));
     if (!StandbyCluster.isIn(Map.of(StandbyCluster.KEY, section))) {
       throw new CliFailure("specify the source with --host, --port or --restore-command");
     }

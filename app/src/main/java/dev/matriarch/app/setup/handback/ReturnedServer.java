@@ -18,7 +18,6 @@ import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.response.ClusterReport;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -122,10 +121,7 @@ final class ReturnedServer {
     var mustBePrimary = isLeader && dynamic.standbyCluster().isEmpty();
     // The source must not count a standby leader as its own member of the same name.
     var source = dynamic.standbyCluster().filter(it -> isLeader && !it.hosts().isEmpty());
-    var applicationName =
-        source
-            .map(_ -> StandbyCluster.applicationName(name, settings.scope()))
-            .orElse(name.value());
+    var applicationName = source.map(it -> it.nameOf(name, settings.scope())).orElse(name.value());
     if (isStandby == mustBePrimary
         || (!isLeader && !hasSource(cluster, leader))
         || (source.isPresent()

@@ -117,8 +117,13 @@ record LocalInstance(NodeState node, Duration now) {
   }
 
   private boolean isNamedAsLeader(InstanceStatus.Standby standby) {
-    var prefix = StandbyCluster.applicationName(node.self(), "");
-    return standby.upstream().applicationName().filter(it -> it.startsWith(prefix)).isPresent();
+    var name = standby.upstream().applicationName();
+    var source = node.dynamic().standbyCluster().orElseThrow();
+    // A configured name may also be the one under which this member has followed another.
+    return source.streamName().isPresent()
+        ? name.equals(source.streamName()) && standby.upstream().servers().equals(source.hosts())
+        : name.filter(it -> it.startsWith(StandbyCluster.applicationName(node.self(), "")))
+            .isPresent();
   }
 
   private String name() {

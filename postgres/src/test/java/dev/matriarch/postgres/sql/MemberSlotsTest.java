@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,6 +44,13 @@ class MemberSlotsTest {
   static void open() throws Exception {
     fixture = new PgFixture();
     node = fixture.primary("a");
+  }
+
+  /** With a limit, a checkpoint invalidates slots, which PostgreSQL 18 lets no standby use. */
+  @AfterEach
+  void removeLimit() throws SQLException {
+    node.execute("ALTER SYSTEM RESET max_slot_wal_keep_size");
+    node.execute("SELECT pg_reload_conf()");
   }
 
   @AfterAll
@@ -69,7 +77,6 @@ class MemberSlotsTest {
 
   @Test
   void theWalOfASlotThatFillsTheDiskIsRemovedAtOnce() throws Exception {
-    node.execute("ALTER SYSTEM RESET max_slot_wal_keep_size");
     node.execute("ALTER SYSTEM SET wal_keep_size = 0");
     node.execute("SELECT pg_reload_conf()");
     apply(List.of("dead"), Map.of(), TTL);
@@ -172,7 +179,6 @@ class MemberSlotsTest {
 
   @Test
   void theSlotOfAFrozenStandbyIsDroppedBeforeItFillsTheDisk() throws Exception {
-    node.execute("ALTER SYSTEM RESET max_slot_wal_keep_size");
     node.execute("ALTER SYSTEM SET wal_sender_timeout = 0");
     node.execute("SELECT pg_reload_conf()");
     apply(List.of("frozen"), Map.of(), TTL);

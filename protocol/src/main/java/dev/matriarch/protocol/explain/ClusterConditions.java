@@ -183,7 +183,7 @@ public final class ClusterConditions {
   }
 
   private void sites() {
-    var blocks = cluster.limits().synchronous().requiresTwoSites();
+    var blocks = cluster.policy().requiresTwoSites();
     SiteReasons.commits(view, cluster.limits())
         .filter(it -> !it.holds())
         .map(it -> ConditionCode.SECOND_SITE_MISSING.of(it.because()))

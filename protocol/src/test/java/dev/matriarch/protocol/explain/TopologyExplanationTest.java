@@ -5,6 +5,8 @@ import static dev.matriarch.protocol.explain.Members.B;
 import static dev.matriarch.protocol.explain.Members.C;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.condition.Severity;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.SitePolicy;
@@ -99,5 +101,16 @@ class TopologyExplanationTest {
     assertThat(refusal.apply(onSites("x", "x", "y"))).isEmpty();
     assertThat(refusal.apply(onSites("x", "x", "x")).orElseThrow()).contains("second site");
     assertThat(refusal.apply(onSites("x", "y")).orElseThrow()).contains("c has no site");
+  }
+
+  @Test
+  void aLeaderWithoutASiteIsAWarningBecauseItCommits() {
+    var limits = new Explanation.Limits(1 << 20, TWO_SITES);
+
+    assertThat(ClusterConditions.of(onSites().view(), limits, Members.NOW))
+        .filteredOn(it -> it.has(ConditionCode.SECOND_SITE_MISSING))
+        .singleElement()
+        .matches(it -> it.severity() == Severity.WARNING)
+        .matches(it -> it.text().contains("one site only: the leader has no site"));
   }
 }

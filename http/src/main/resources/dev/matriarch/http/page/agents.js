@@ -39,9 +39,10 @@ export const login = () => sessionStorage.getItem(LOGIN) ?? undefined;
  * @param {string} name
  * @param {string} password
  */
-export function logIn(name, password) {
-  sessionStorage.setItem(LOGIN, `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${name}:${password}`)))}`);
-}
+export const basic = (name, password) => `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${name}:${password}`)))}`;
+
+/** @param {string} accepted a login that an agent has accepted */
+export const logIn = (accepted) => sessionStorage.setItem(LOGIN, accepted);
 
 export const logOut = () => sessionStorage.removeItem(LOGIN);
 
@@ -49,12 +50,11 @@ export const logOut = () => sessionStorage.removeItem(LOGIN);
  * Rejects if there is no response, or if the browser does not let this page read it.
  * @param {string | undefined} agent
  * @param {Call} call
- * @param {{ reason?: string, timeoutMs?: number, anonymous?: boolean }} options
+ * @param {{ reason?: string, timeoutMs?: number, authorization?: string }} options an empty authorization sends none
  */
-export async function send(agent, [method, path, body, query = {}], { reason, timeoutMs, anonymous } = {}) {
+export async function send(agent, [method, path, body, query = {}], { reason, timeoutMs, authorization = login() } = {}) {
   const url = new URL(path, agent);
   url.search = new URLSearchParams({ ...query, ...(reason && { reason }) }).toString();
-  const authorization = !anonymous && login();
   const response = await fetch(url, {
     method,
     headers: { 'Content-Type': 'application/json', 'X-Matriarch-Page': '1', ...(authorization && { Authorization: authorization }) },

@@ -50,16 +50,23 @@ function sorted(value) {
 
 export const write = (settings) => JSON.stringify(sorted(settings), null, 2);
 
-/** The current settings with the changes that led from `before` to `edited`. A list is one value. */
-export function merged(before, edited, current) {
+/**
+ * The current settings with the changes that led from `before` to `edited`. A list is one value.
+ *
+ * @param onConflict gets the path of each value whose other change the edit replaces
+ */
+export function merged(before, edited, current, onConflict) {
   if (write(before) === write(edited)) {
     return current;
   }
   if (!isSection(edited) || !isSection(current)) {
+    if (write(current) !== write(before) && write(current) !== write(edited)) {
+      onConflict([]);
+    }
     return edited;
   }
   const sides = [isSection(before) ? before : {}, edited, current].map((it) => new Map(Object.entries(it)));
   return Object.fromEntries(Object.keys({ ...edited, ...current })
-    .map((key) => [key, merged(...sides.map((it) => it.get(key)))])
+    .map((key) => [key, merged(...sides.map((it) => it.get(key)), (path) => onConflict([key, ...path]))])
     .filter(([, value]) => value !== undefined));
 }

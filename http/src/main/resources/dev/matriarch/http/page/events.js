@@ -33,7 +33,7 @@ async function read(name, base) {
   try {
     const tried = login();
     const answer = await send(base, ['GET', 'event-log', undefined, { limit: `${SHOWN}` }],
-      { timeoutMs: REFRESH_MS, anonymous: refused.get(name) === tried });
+      { timeoutMs: REFRESH_MS, authorization: refused.get(name) === tried ? '' : tried });
     /** @type {Log} */
     const log = JSON.parse(answer.text);
     if (!log.events) {

@@ -1,5 +1,5 @@
 // Orders: each is asked about once more, with its reason, and the agents log who gave it and why.
-import { agentOf, logIn, logOut, root, send } from './agents.js';
+import { agentOf, basic, logIn, logOut, root, send } from './agents.js';
 import { changed, diff, merged, write } from './diff.js';
 import { el, focusOf, pageLink, show } from './dom.js';
 
@@ -32,7 +32,7 @@ const ORDERS = {
     return {
       title: member ? `Switch over to ${member}?` : 'Switch over to another member?',
       text: `${leader} becomes a replica. Writes are interrupted briefly.`,
-      warnings: () => losses(agentOf(picture, leader)),
+      warnings: (authorization) => losses(agentOf(picture, leader), authorization),
       fields: member ? [] : [choice('candidate', 'New leader', names)],
       go: 'Switch over',
       call: (form) => ['POST', 'switchover', { leader, candidate: member ?? form.get('candidate') }],
@@ -90,12 +90,15 @@ const ORDERS = {
       review: () => changed(diff(write(settings), write(edited()))),
       goAfterReview: 'Apply changes',
       call: () => ['PUT', 'config', edited(), { expected: version }],
-      // Moves the edit onto a newer configuration, and says whether there is one.
+      // Moves the edit onto a newer configuration, if there is one, and returns the keys that both have changed.
       rebase: (current) => {
-        const isNewer = current.settings_version !== version;
-        field.value = write(merged(settings, edited(), current.settings));
+        if (current.settings_version === version) {
+          return undefined;
+        }
+        const conflicts = [];
+        field.value = write(merged(settings, edited(), current.settings, (path) => conflicts.push(path.join('.'))));
         ({ settings, settings_version: version } = current);
-        return isNewer;
+        return conflicts;
       },
     };
   },
@@ -111,8 +114,8 @@ function text(name, label, more = {}) {
 }
 
 /** What a switchover would discard. Without a login nothing is known yet, and the order asks for one. */
-async function losses(leader) {
-  const answer = await send(leader, ['POST', 'check-switchover', {}]).catch(() => undefined);
+async function losses(leader, authorization) {
+  const answer = await send(leader, ['POST', 'check-switchover', {}], { authorization }).catch(() => undefined);
   if (answer?.status === 200) {
     return JSON.parse(answer.text).warnings;
   }
@@ -121,7 +124,7 @@ async function losses(leader) {
 
 /** A failed request does not tell whether it has arrived, so a harmless one goes first. */
 const reaches = (agent) =>
-  send(agent, ['GET', 'liveness'], { timeoutMs: REACH_MS, anonymous: true }).then(() => true, () => false);
+  send(agent, ['GET', 'liveness'], { timeoutMs: REACH_MS, authorization: '' }).then(() => true, () => false);
 
 function differences(lines) {
   return el('pre', { class: 'diff', tabindex: 0, 'aria-label': 'Changes' },
@@ -195,13 +198,13 @@ function ask(order, live, obstacle) {
   }
 
   /** Returns why the order must not be sent now. */
-  async function check(name) {
+  async function check(name, authorization) {
     const agent = agentOf(live.picture, name);
     if (!await reaches(agent)) {
       const announced = root(live.picture.cluster.members.find((it) => it.name === name));
       return [`This page cannot reach ${name}, so nothing was sent.`, announced && ' Continue at ', announced && pageLink(announced)];
     }
-    const warnings = order.warnings && !warned ? await order.warnings() : [];
+    const warnings = order.warnings && !warned ? await order.warnings(authorization) : [];
     warned ||= warnings.length > 0;
     return warnings.length > 0 ? warnings.join(' ') : obstacle();
   }
@@ -226,9 +229,14 @@ function ask(order, live, obstacle) {
       return askForLogin(data);
     }
     const current = answer.status === 409 && order.rebase && isOpen() && await send(agent, READ_SETTINGS).catch(() => undefined);
-    if (current?.status === 200 && order.rebase(JSON.parse(current.text))) {
+    const conflicts = current?.status === 200 && order.rebase(JSON.parse(current.text));
+    if (conflicts) {
       review();
-      return 'The configuration was changed meanwhile, so nothing was applied. Your edit is now based on the new one. Review it again.';
+      return [
+        'The configuration was changed meanwhile, so nothing was applied. Your edit is now based on the new one. ',
+        conflicts.length > 0 && `It replaces the other change of ${conflicts.join(', ')}. `,
+        'Review it again.',
+      ];
     }
     return answer.text;
   }
@@ -238,18 +246,20 @@ function ask(order, live, obstacle) {
     const name = order.member ?? live.picture.seen_by;
     const agent = agentOf(live.picture, name);
     const call = order.call(data);
-    const refusal = obstacle() ?? await check(name);
+    const authorization = data.has('username') ? basic(data.get('username'), data.get('password')) : undefined;
+    const refusal = obstacle() ?? await check(name, authorization);
     if (!isOpen() || refusal) {
       return isOpen() && refusal;
     }
     show(close, 'Close');
     show(progress, 'The request was sent. Closing this dialog does not cancel it.');
-    const answer = await send(agent, call, { reason: data.get('reason') }).catch(() => undefined);
+    const answer = await send(agent, call, { reason: data.get('reason'), authorization }).catch(() => undefined);
     show(progress);
     if (!answer) {
       return 'The agent did not respond, so the outcome is unknown. Check the cluster state before you try again.';
     }
-    if (answer.status !== 401) {
+    if (authorization && answer.status !== 401 && answer.status !== 403) {
+      logIn(authorization);
       show(credentials);
     }
     show(close, answer.status < 500 ? 'Cancel' : 'Close');
@@ -277,9 +287,6 @@ function ask(order, live, obstacle) {
     }
     show(trouble);
     const data = new FormData(form);
-    if (data.has('username')) {
-      logIn(data.get('username'), data.get('password'));
-    }
     // A disabled button would lose the focus.
     go.ariaDisabled = 'true';
     label();

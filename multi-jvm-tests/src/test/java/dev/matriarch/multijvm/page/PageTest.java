@@ -256,9 +256,11 @@ class PageTest {
     assertThat(browser.text("dialog .diff")).contains("postgresql").doesNotContain("synchronous");
     keep("review-phone");
 
-    standby.operate("edit-config", "--force", "-p", "temp_buffers=9MB");
+    standby.operate("edit-config", "--force", "-p", "temp_buffers=9MB", "-p", "work_mem=6MB");
     browser.click(GO);
     browser.awaitText(TROUBLE, "The configuration was changed meanwhile");
+    assertThat(browser.text(TROUBLE))
+        .contains("replaces the other change of postgresql.parameters.work_mem.");
     assertThat(browser.text("dialog .diff")).contains("7MB").doesNotContainPattern("(?s)9MB.*9MB");
     browser.click(GO);
     browser.awaitText("#said", "The configuration was changed");

@@ -68,7 +68,8 @@ groups:
         expr: >-
           max by (scope) (patroni_primary) < 1 unless max by (scope) (patroni_standby_leader) == 1
           unless on (scope) matriarch:condition{code=~"no_leader|leader_not_ready|commits_failing|cluster_stopped"}
-          unless on (scope) ALERTS{alertname="MatriarchAgentDown"}
+          unless on (scope) (ALERTS{alertname="MatriarchAgentDown"}
+            and on (job, instance) (last_over_time(patroni_primary[1d]) == 1 or last_over_time(patroni_standby_leader[1d]) == 1))
         for: 15s
         labels: {severity: critical}
         annotations:

@@ -9,7 +9,7 @@ tests:
       - {series: 'matriarch_term{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 stale _x143 2x9'}
       - {series: 'up{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1x155'}
       - {series: 'matriarch_term{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1 1 2x153'}
-      - {series: 'patroni_primary{scope="main", name="a"}', values: '1 1 stale'}
+      - {series: 'patroni_primary{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 stale'}
       - {series: 'patroni_primary{scope="main", name="b"}', values: '0 0 0 1x152'}
       - {series: 'matriarch_condition{scope="main", name="b", code="no_leader", severity="alarm"}', values: '_ _ 1 stale'}
       - {series: 'matriarch_condition{scope="main", name="b", code="member_unreachable", severity="warning", member="a"}', values: '_ _ 1x143 stale'}
@@ -94,7 +94,7 @@ tests:
       - {series: 'matriarch_term{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 stale'}
       - {series: 'up{job="matriarch", instance="b:8008"}', values: '1x32'}
       - {series: 'matriarch_term{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1x32'}
-      - {series: 'patroni_primary{scope="main", name="a"}', values: '1 1 stale'}
+      - {series: 'patroni_primary{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 1 stale'}
       - {series: 'patroni_primary{scope="main", name="b"}', values: '0x32'}
     promql_expr_test:
       - expr: *fired
@@ -176,17 +176,22 @@ tests:
         eval_time: 100s
         exp_samples:
           - {labels: '{alertname="MatriarchCondition", code="cluster_stopped", member="b"}', value: 1}
-  # No condition reports a primary that is down during a pause.
+  # No condition reports a primary that is down during a pause. A standby that Prometheus cannot reach does not hide that.
   - interval: 5s
     input_series:
       - {series: 'patroni_primary{scope="main", name="b"}', values: '1 1 0x18'}
       - {series: 'matriarch_condition{scope="main", name="b", code="paused", severity="warning"}', values: '1x20'}
+      - {series: 'up{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '1 0x19'}
+      - {series: 'patroni_primary{job="matriarch", instance="a:8008", scope="main", name="a"}', values: '0 stale'}
+      - {series: 'up{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1x20'}
+      - {series: 'matriarch_term{job="matriarch", instance="b:8008", scope="main", name="b"}', values: '1x20'}
     promql_expr_test:
       - expr: *fired
         eval_time: 100s
         exp_samples:
           - {labels: '{alertname="MatriarchCondition", code="paused"}', value: 1}
           - {labels: '{alertname="MatriarchNoPrimary"}', value: 1}
+          - {labels: '{alertname="MatriarchAgentDown"}', value: 1}
   # A standby's disk is full. Its consequences hide neither an alarm, nor another member's fault, nor the code of a newer agent.
   - interval: 5s
     input_series:

@@ -64,7 +64,7 @@ public final class RestartPolicy {
     }
     if (!force && member.streams() && isDamaged(leader.get()) && !isDamaged(member)) {
       return refused(
-          "the leader %s has damaged pages, so a clone of it would fail, and %s may have the last good copy. Switch over first, or use --force."
+          "the leader %1$s has damaged pages, so a clone may fail, and %2$s may have the last good copy. Switch over first, or run: matriarch reinit %2$s --force"
               .formatted(leader.get().node(), member.node()));
     }
     return obstacleWhile(busy, force);

@@ -124,7 +124,7 @@ public final class SlotRules {
         .flatMap(Optional::stream);
   }
 
-  /** Such as an ignored slot on a former primary, whose consumer has followed the leader. */
+  /** An ignored slot, as on a former primary whose consumer has followed the leader. */
   private static Optional<Condition> leftBehind(NodeState node) {
     var replayed = node.postgres().standby().flatMap(InstanceStatus.Standby::replayed);
     var originals = node.leaderStatus().flatMap(MemberStatus::slots);
@@ -132,7 +132,8 @@ public final class SlotRules {
       return Optional.empty();
     }
     return node.postgres().status().orElseThrow().slots().stream()
-        .filter(it -> !it.isPhysical() && !it.active())
+        .filter(it -> !it.isPhysical() && !it.active() && !it.isSynced())
+        .filter(it -> node.dynamic().slots().ignores(it))
         .filter(own ->
             originals
                 .get()

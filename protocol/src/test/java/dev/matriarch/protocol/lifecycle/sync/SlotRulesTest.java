@@ -17,6 +17,7 @@ import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.slot.SlotScene;
 import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.status.server.SlotReport;
@@ -24,6 +25,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -124,7 +127,20 @@ class SlotRulesTest {
         new InstanceStatus.Standby(
             3, end, end, Optional.empty(), false, UpstreamSetting.of(""), Optional.empty(), false);
     see(standby, role, List.of(SlotScene.logical(own, 700, false, false)));
-    return SlotRules.conditions(standby.state).map(Condition::text).toList();
+    assertThat(SlotRules.conditions(standby.state)).as("it may be the agent's copy").isEmpty();
+    var ignored =
+        new SlotSettings.Ignored(
+            Optional.of("cdc"), Optional.empty(), Optional.empty(), Optional.empty());
+    var turn = standby.turn();
+    turn.dynamic =
+        turn.dynamic.with(
+            new SlotSettings(
+                new TreeSet<>(),
+                new TreeMap<>(),
+                List.of(ignored),
+                true,
+                SlotSettings.Copying.NONE));
+    return SlotRules.conditions(turn.node()).map(Condition::text).toList();
   }
 
   private static void seeAmongMany(DrivenNode primary, ReplicationSlot slot) {

@@ -163,6 +163,44 @@ class BrokenSettingsTest {
     }
   }
 
+  /** No trial opens the log. */
+  @Test
+  void anAcceptedValueThatFailsTheStartCostsNoMember() {
+    var leader = CLUSTER.awaitHealthy();
+    CLUSTER.await(
+        "a record of each start",
+        TIMEOUT,
+        () ->
+            CLUSTER.nodes().stream()
+                .allMatch(it -> Files.exists(it.stateDir().resolve("control/started-with"))));
+    try {
+      assertThat(set(leader, "log_directory", "\"/proc/none\"").status()).isEqualTo(200);
+      assertThat(set(leader, "logging_collector", "\"on\"").status()).isEqualTo(200);
+      for (var node : List.of(CLUSTER.others(leader).getFirst(), leader)) {
+        CLUSTER.await(
+            "the change",
+            TIMEOUT,
+            () ->
+                node.query(
+                        "SELECT pending_restart FROM pg_settings WHERE name = 'logging_collector'")
+                    .contains("t"));
+
+        var answer = node.rest().post("/restart", "", TIMEOUT);
+
+        assertThat(answer.status()).as(answer.body()).isEqualTo(200);
+        assertThat(CLUSTER.awaitHealthy()).isEqualTo(leader);
+        assertThat(node.query("SHOW matriarch.previous").getFirst()).contains("logging_collector");
+      }
+      CLUSTER.await(
+          "the report",
+          TIMEOUT,
+          () -> leader.rest().json("/cluster").toString().contains("with the previous log"));
+    } finally {
+      set(leader, "logging_collector", "null");
+      set(leader, "log_directory", "null");
+    }
+  }
+
   private static boolean showsOverride(JvmNode node) {
     var cluster = node.rest().json("/cluster").orElseThrow().toString();
     return cluster.contains("ALTER SYSTEM overrides the configured work_mem");

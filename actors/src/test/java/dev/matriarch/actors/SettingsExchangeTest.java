@@ -162,7 +162,7 @@ class SettingsExchangeTest {
   }
 
   @Test
-  void aChangeIsRefusedIfItsProposerCannotTryIt() throws Exception {
+  void onlyAccessRulesAreRefusedIfTheirProposerCannotTryThem() throws Exception {
     var changes =
         Map.of("postgresql.conf", parameters(Map.of("work_mem", "5MB")), "PG_VERSION", hba(LOCAL));
     for (var change : changes.entrySet()) {
@@ -172,7 +172,7 @@ class SettingsExchangeTest {
         try {
           assertThat(refusals(change.getValue()))
               .as("%s without %s", host.name(), file)
-              .hasSize(host == a ? 1 : 0)
+              .hasSize(host == a && change.getKey().equals("PG_VERSION") ? 1 : 0)
               .allMatch(it -> it.startsWith("a: could not try the change"));
           assertThat(refusals(Map.of("ttl", 20))).isEmpty();
         } finally {

@@ -121,6 +121,7 @@ public record StartFallback(PostgresHost host) {
     var configured = ParameterText.read(ConfLocation.of(host.settings()).main());
     configured.putAll(commandLine);
     configured.keySet().removeAll(host.settings().parameters().keySet());
+    configured.keySet().removeAll(host.settings().serverKeys().parameterNames());
     var changed = new TreeMap<>(values);
     changed
         .entrySet()

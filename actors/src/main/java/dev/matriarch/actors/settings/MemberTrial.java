@@ -98,9 +98,14 @@ public record MemberTrial(
       if (all.isEmpty()) {
         check.ofChange(before, after).ifPresent(all::add);
       }
+    } catch (IOException e) {
+      // A start falls back, and a full disk must not block the change that would free it.
+      LOG.warn("could not try the parameters: {}", e.toString());
+    }
+    try {
       return all.isEmpty() ? check.ofHba(before, after).stream().toList() : all;
     } catch (IOException e) {
-      // The others may be skipped, so no server would have tried the change.
+      // The others may be skipped, so no server would have tried the rules.
       if (proposes && hasData) {
         return List.of(
             "could not try the change (%s). Correct that, or switch over to another member."

@@ -61,9 +61,11 @@ public record CrashRecovery(
       return new Outcome.Failed("could not prepare crash recovery: " + e.getMessage());
     }
     new DataDirectoryMode(dataDir).restrict(user);
+    var began = System.nanoTime();
     var first = attempt(Map.of());
     return first instanceof Outcome.Failed
             && !previous.isEmpty()
+            && System.nanoTime() - began < PgStart.SETTINGS_FAIL_WITHIN.toNanos()
             && !Thread.currentThread().isInterrupted()
         ? attempt(previous)
         : first;

@@ -59,7 +59,7 @@ public record PgStart(
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
   /** A later failure is one of recovery, which is not worth repeating with other settings. */
-  private static final Duration SETTINGS_FAIL_WITHIN = Duration.ofSeconds(10);
+  public static final Duration SETTINGS_FAIL_WITHIN = Duration.ofSeconds(10);
 
   /** More repetitions bring no further speedup. */
   private static final int REHEARSALS = 10;

@@ -36,6 +36,10 @@ public record PlainConf(
       Pattern.compile(
           "(?md)^(primary_conninfo = .* )service=(matriarch:\\S+|''matriarch:.*?'')(?= )");
 
+  /** Only an agent keeps the {@link HostAddress} current. */
+  private static final Pattern ADDRESS =
+      Pattern.compile("(?md)^(primary_conninfo = .*) hostaddr=(''[^']*''|[^ ']+)");
+
   private static final Pattern SOURCE =
       Pattern.compile("(?m)^primary_conninfo = 'host=(\\S+) port=(\\d{1,5}) ");
 
@@ -65,7 +69,7 @@ public record PlainConf(
 
   /** The file, in which {@code more} overrides all other settings. */
   public byte[] read(Map<String, String> more) throws IOException {
-    var generated = new String(RootAccess.read(place.main()), ISO_8859_1);
+    var generated = ADDRESS.matcher(new String(RootAccess.read(place.main()), ISO_8859_1)).replaceFirst("$1");
     var base = place.directory().resolve(place.custom().orElse(Path.of(ConfLocation.BASE)));
     var include = bytewise(place.include());
     var own =

@@ -69,7 +69,8 @@ public record PlainConf(
 
   /** The file, in which {@code more} overrides all other settings. */
   public byte[] read(Map<String, String> more) throws IOException {
-    var generated = ADDRESS.matcher(new String(RootAccess.read(place.main()), ISO_8859_1)).replaceFirst("$1");
+    var generated =
+        ADDRESS.matcher(new String(RootAccess.read(place.main()), ISO_8859_1)).replaceFirst("$1");
     var base = place.directory().resolve(place.custom().orElse(Path.of(ConfLocation.BASE)));
     var include = bytewise(place.include());
     var own =

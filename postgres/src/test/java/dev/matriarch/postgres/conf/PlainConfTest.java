@@ -24,7 +24,13 @@ class PlainConfTest {
     Files.writeString(data.resolve("postgresql.conf"), "log_line_prefix = 'Büro'\n", ISO_8859_1);
     var conf = new PgConf(data, PgVersion.parse("postgres (PostgreSQL) 17.2").orElseThrow());
     var source =
-        new Conninfo(new Endpoint("db1", 5432), "copy", "db2.7", data, new TreeMap<>(Map.of("hostaddr", "192.0.2.1"))).byService();
+        new Conninfo(
+                new Endpoint("db1", 5432),
+                "copy",
+                "db2.7",
+                data,
+                new TreeMap<>(Map.of("hostaddr", "192.0.2.1")))
+            .byService();
     var _ =
         conf.write(
             new TreeMap<>(
@@ -48,7 +54,15 @@ class PlainConfTest {
             "restore_command = 'fetch %f'\n",
             "synchronous_standby_names = ''\n",
             "data_directory = '/data'\n")
-        .doesNotContain("Büro", "Do not edit", "db3", "limited", "synchronized_", "service=", "hostaddr", "192.0.2.1");
+        .doesNotContain(
+            "Büro",
+            "Do not edit",
+            "db3",
+            "limited",
+            "synchronized_",
+            "service=",
+            "hostaddr",
+            "192.0.2.1");
     assertThat(PlainConf.source(Files.readString(conf.place().main())))
         .contains(new Endpoint("db1", 5432));
   }

@@ -5,6 +5,7 @@ import java.util.regex.Pattern;
 
 /** The condition by which an agent shows that its switchover or failover has not ended yet. */
 public final class SwitchoverNote {
+  private static final String SUBJECT = "switchover";
   private static final Pattern TEXT = Pattern.compile("the (switchover|failover) to ");
 
   private SwitchoverNote() {}
@@ -13,7 +14,11 @@ public final class SwitchoverNote {
   public static Condition of(String noun, NodeId successor, String activity) {
     return ConditionCode.PROCEDURE_RUNNING
         .of("the %s to %s is %s".formatted(noun, successor, activity))
-        .withSubject("switchover");
+        .withSubject(SUBJECT);
+  }
+
+  public static boolean matches(Condition condition) {
+    return condition.has(ConditionCode.PROCEDURE_RUNNING) && condition.subject().equals(SUBJECT);
   }
 
   /** By the text, because the REST API shows no subject. */

@@ -12,8 +12,8 @@ class PlannedStopScenarioTest {
 
   @Test
   void thePrimaryCommitsUntilTheCheckpointHasCompleted() {
-    stopAgent(10_000_000);
-    cluster.pass(9_000_000);
+    stopAgent(35_000_000);
+    cluster.pass(34_000_000);
     var acknowledged = cluster.world.commits.count();
     cluster.pass(900_000);
     assertThat(cluster.world.commits.count()).isGreaterThan(acknowledged);

@@ -224,7 +224,7 @@ public final class SwitchoverRules {
   private boolean isCarriedOutElsewhere() {
     return others(turn.node()).values().stream()
         .flatMap(it -> it.conditions().orElse(List.of()).stream())
-        .anyMatch(it -> SwitchoverNote.matches(it.code(), it.text()));
+        .anyMatch(SwitchoverNote::matches);
   }
 
   private Duration prewarmWait() {

@@ -108,6 +108,12 @@ final class LeavingLeaderRules {
       return Optional.of(
           "the synchronous standbys in etcd differ from those in the cluster record");
     }
+    // After a failover in priority mode the set is the leader alone, and commits still wait. The
+    // built-in election would take that set for a cluster that has never had a standby.
+    if (record.sync().filter(it -> it.copies() == 1).isPresent()
+        && !state.local().replication().settings().contains(Optional.empty())) {
+      return Optional.of("commits are waiting for a synchronous standby");
+    }
     if (until.compareTo(state.guardianDeadline()) < 0) {
       return Optional.of("PostgreSQL is running under a longer lease, which must run down first");
     }

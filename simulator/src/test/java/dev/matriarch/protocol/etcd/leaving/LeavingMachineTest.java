@@ -257,6 +257,32 @@ class LeavingMachineTest {
   }
 
   @Test
+  void leavingWaitsWhileTheSetOfTheLeaderAloneWouldReleaseCommits() {
+    write(new EtcdChange.PutSync(new SyncKey(Optional.of(A), Set.of(), 0)));
+    looks(true);
+    isBeside();
+    now = now.plusSeconds(1);
+    var alone = new SyncSet(Set.of(Incarnation.ofMember(A)), 1);
+    takes(new LeavingInput.LocalChanged(now, primaryWaitingFor(Optional.of(alone))));
+
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B), alone)));
+    assertThat(effect(LeavingEffect.Write.class)).isEmpty();
+    assertThat(state.because()).contains("waiting for a synchronous standby");
+
+    takes(new LeavingInput.LocalChanged(now, primaryWaitingFor(Optional.empty())));
+    assertThat(carriesOut()).isInstanceOf(EtcdWrite.Outcome.Done.class);
+  }
+
+  private LocalPostgres primaryWaitingFor(Optional<SyncSet> setting) {
+    var none = LocalPostgres.Replication.NONE;
+    var it = state.local();
+    return new LocalPostgres(it.promotable(), it.hasData(), it.primaryOn(), it.position(), it.systemIdentifier(), it.priority(), it.lagMaxBytes(),
+        new LocalPostgres.Replication(
+            none.incarnation(), none.fencedFor(), none.streamsFrom(), false, Set.of(setting),
+            none.proven(), none.covers(), false, false, none.confirmed(), none.kept()), it.guardedFor(), it.onLeadersSite(), it.generation(), it.hasRemains(), it.archivedTimeline(), it.releases());
+  }
+
+  @Test
   void aLeaderThatCannotSaveTheAttemptCancelsItAndAcceptsANewRequest() {
     takes(new LeavingInput.Asked(now));
     carriesOut();

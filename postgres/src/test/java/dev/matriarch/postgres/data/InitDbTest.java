@@ -89,7 +89,7 @@ class InitDbTest {
         .isEqualTo("10.0.0.2 127.0.0.1 ::1 all local samehost");
     ensureRolesTwice(node);
     var log = Files.readString(node.log());
-    assertThat(log).contains("Patroni").doesNotContain("secret").doesNotContain("SCRAM-SHA");
+    assertThat(log).contains("pg_authid").doesNotContain("secret").doesNotContain("SCRAM-SHA");
   }
 
   @Test

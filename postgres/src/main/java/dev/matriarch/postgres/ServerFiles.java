@@ -373,7 +373,8 @@ public record ServerFiles(
   void tryOut(Tools tools, DynamicSettings dynamic) {
     tools.binaries().version().traits().untested().ifPresent(LOG::warn);
     SyncVersions.problem(tools.binaries().version(), dynamic).ifPresent(LOG::warn);
-    var _ = accepted(tools, dynamic);
+    var _ = accepted(tools, RoleSettings.of(SettingsRole.PRIMARY, dynamic, settings));
+    var _ = accepted(tools, RoleSettings.of(standbyRole, dynamic, settings));
   }
 
   /** The configured parameters that PostgreSQL accepts; those added for the role need no check. */

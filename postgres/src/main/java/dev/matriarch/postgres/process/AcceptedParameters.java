@@ -2,6 +2,9 @@ package dev.matriarch.postgres.process;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.matriarch.postgres.process.ParameterTrial.Refusal;
+import dev.matriarch.protocol.settings.SettingsRole;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,8 +34,9 @@ public final class AcceptedParameters {
 
   private final ReentrantLock asking = new ReentrantLock();
 
+  /** One for each role, so that a promotion need not ask. The newest comes last. */
   @GuardedBy("asking")
-  private Optional<Answer> last = Optional.empty();
+  private final Deque<Answer> answers = new ArrayDeque<>();
 
   /** {@code written} supplies the values that the server's configuration has now. */
   public SortedMap<String, String> of(
@@ -55,24 +59,32 @@ public final class AcceptedParameters {
   private Optional<Answer> answer(Question question, Supplier<Map<String, String>> written) {
     asking.lock();
     try {
-      if (last.filter(it -> it.question().equals(question)).isEmpty()) {
-        var before = last.map(Answer::refused).orElseGet(List::of);
-        var trial = new ParameterTrial(question.binaries());
-        trial
-            .refused(question.parameters())
-            .ifPresent(refused -> {
-              refused.stream()
-                  .filter(it -> !before.contains(it))
-                  .forEach(it -> LOG.warn(it.sentence(question.binaries().version())));
-              last =
-                  Optional.of(
-                      new Answer(
-                          question,
-                          refused,
-                          refused.isEmpty() ? Map.of() : previous(trial, refused, written.get())));
-            });
+      var known = answers.stream().filter(it -> it.question().equals(question)).findAny();
+      if (known.isPresent()) {
+        answers.remove(known.get());
+        answers.addLast(known.get());
+        return known;
       }
-      return last;
+      var before = answers.stream().flatMap(it -> it.refused().stream()).toList();
+      var trial = new ParameterTrial(question.binaries());
+      var refusals = trial.refused(question.parameters());
+      if (refusals.isPresent()) {
+        var refused = refusals.get();
+        refused.stream()
+            .filter(it -> !before.contains(it))
+            .forEach(it -> LOG.warn(it.sentence(question.binaries().version())));
+        // The values that a refusal falls back to depend on what was written before.
+        answers.removeIf(it -> !it.refused().isEmpty());
+        if (answers.size() == SettingsRole.values().length) {
+          answers.removeFirst();
+        }
+        answers.addLast(
+            new Answer(
+                question,
+                refused,
+                refused.isEmpty() ? Map.of() : previous(trial, refused, written.get())));
+      }
+      return Optional.ofNullable(answers.peekLast());
     } finally {
       asking.unlock();
     }

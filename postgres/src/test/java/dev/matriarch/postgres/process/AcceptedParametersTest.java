@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -59,5 +60,17 @@ class AcceptedParametersTest {
 
     var right = Map.of("work_mem", "8MB", "port", "5433");
     assertThat(accepted.of(binaries, new TreeMap<>(right), Map::of)).isEqualTo(right);
+  }
+
+  @Test
+  void aChangeOfRoleNeedsNoTrial() throws IOException {
+    var binaries = counted();
+    var roles = List.of(Map.of("work_mem", "8MB"), Map.of("work_mem", "9MB"));
+    roles.forEach(it -> accepted.of(binaries, new TreeMap<>(it), Map::of));
+    var first = runs();
+
+    roles.forEach(it -> assertThat(accepted.of(binaries, new TreeMap<>(it), Map::of)).isEqualTo(it));
+
+    assertThat(runs()).isEqualTo(first);
   }
 }

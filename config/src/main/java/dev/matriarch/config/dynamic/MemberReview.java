@@ -1,6 +1,7 @@
 package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.Strictness;
@@ -40,6 +41,10 @@ public record MemberReview(DynamicSettings before, DynamicSettings after) {
         keys.add("pgbouncer.databases: none");
       }
       settings.serverKeys().roleKeys().forEach(it -> keys.add("postgresql." + it));
+      settings
+          .standbyCluster()
+          .flatMap(StandbyCluster::streamName)
+          .ifPresent(_ -> keys.add("standby_cluster.application_name"));
       if (routing.poolPercent() > 0) {
         keys.add("pgbouncer.pool_percent");
       }

@@ -121,6 +121,9 @@ final class RoleSettingsTest {
     assertThat(MemberReview.of(Map.of(), keys).olderAgent("b", true, 5).orElseThrow())
         .startsWith("postgresql.pg_hba_primary cannot be set");
     assertThat(MemberReview.of(keys, Map.of()).olderAgent("b", true, 0)).isEmpty();
+    Map<String, Object> named =
+        Map.of("standby_cluster", Map.of("host", "source", "application_name", "copy"));
+    assertThat(MemberReview.of(Map.of(), named).olderAgent("b", true, 5)).isPresent();
   }
 
   @Test

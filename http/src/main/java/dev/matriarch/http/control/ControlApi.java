@@ -11,6 +11,7 @@ import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.SitePolicy;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
 import dev.matriarch.protocol.operator.request.DropSearchRequest;
@@ -412,6 +413,10 @@ public final class ControlApi {
       return wrong("%s is not on site %s".formatted(candidate.orElseThrow(), site.get()));
     }
     var chosenOn = site.filter(_ -> candidate.isEmpty());
+    var leading = sources.views().get().flatMap(it -> it.leader().flatMap(it::statusIfReachable));
+    if (chosenOn.isPresent() && leading.filter(SitePolicy::ignoresRequestedSite).isPresent()) {
+      return wrong("the leader's version cannot choose a site. Name a candidate on that site.");
+    }
     if (at instanceof ScheduledTime.Later(var text)) {
       if (chosenOn.isPresent()) {
         return wrong("a switchover to a site cannot be scheduled. Name a candidate on that site.");

@@ -69,7 +69,8 @@ class AcceptedParametersTest {
     roles.forEach(it -> accepted.of(binaries, new TreeMap<>(it), Map::of));
     var first = runs();
 
-    roles.forEach(it -> assertThat(accepted.of(binaries, new TreeMap<>(it), Map::of)).isEqualTo(it));
+    roles.forEach(
+        it -> assertThat(accepted.of(binaries, new TreeMap<>(it), Map::of)).isEqualTo(it));
 
     assertThat(runs()).isEqualTo(first);
   }

@@ -6,9 +6,17 @@ import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Refuses a configuration that requires a second site where there is none. */
+/** Refuses what needs a site that the cluster cannot provide. */
 public final class SitePolicy {
   private SitePolicy() {}
+
+  /** Whether this leader would ignore the site of a switchover, as 0.6.0 and Patroni 4 do. */
+  public static boolean ignoresRequestedSite(MemberStatus leader) {
+    return leader
+        .ability()
+        .map(it -> it.configVersion().orElse(0) < 6)
+        .orElseGet(() -> leader.version().matches("[1-4][.].*"));
+  }
 
   /**
    * Why the change of the policy is refused, or empty if it is allowed.

@@ -276,10 +276,32 @@ class LeavingMachineTest {
   private LocalPostgres primaryWaitingFor(Optional<SyncSet> setting) {
     var none = LocalPostgres.Replication.NONE;
     var it = state.local();
-    return new LocalPostgres(it.promotable(), it.hasData(), it.primaryOn(), it.position(), it.systemIdentifier(), it.priority(), it.lagMaxBytes(),
+    return new LocalPostgres(
+        it.promotable(),
+        it.hasData(),
+        it.primaryOn(),
+        it.position(),
+        it.systemIdentifier(),
+        it.priority(),
+        it.lagMaxBytes(),
         new LocalPostgres.Replication(
-            none.incarnation(), none.fencedFor(), none.streamsFrom(), false, Set.of(setting),
-            none.proven(), none.covers(), false, false, none.confirmed(), none.kept()), it.guardedFor(), it.onLeadersSite(), it.generation(), it.hasRemains(), it.archivedTimeline(), it.releases());
+            none.incarnation(),
+            none.fencedFor(),
+            none.streamsFrom(),
+            false,
+            Set.of(setting),
+            none.proven(),
+            none.covers(),
+            false,
+            false,
+            none.confirmed(),
+            none.kept()),
+        it.guardedFor(),
+        it.onLeadersSite(),
+        it.generation(),
+        it.hasRemains(),
+        it.archivedTimeline(),
+        it.releases());
   }
 
   @Test

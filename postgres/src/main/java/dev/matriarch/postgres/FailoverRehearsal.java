@@ -112,6 +112,7 @@ public record FailoverRehearsal(
       return Promote.rehearse(connection)
           .or(() -> writable(host.dataDir().resolve("pg_wal")))
           .or(this::synchronousNames)
+          .or(() -> new StartCheck(host).ofPrimaryHba(dynamic).map(ServerLog::redacted))
           .or(this::prePromote);
     } catch (SQLException e) {
       return Optional.of(refused(e));

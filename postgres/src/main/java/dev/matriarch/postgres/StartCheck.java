@@ -1,5 +1,6 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.HbaCheck;
 import dev.matriarch.postgres.conf.PgConf;
@@ -10,6 +11,7 @@ import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.postgres.process.StartTrial;
 import dev.matriarch.postgres.sql.RestoredState;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SettingsRole;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -163,15 +165,36 @@ public record StartCheck(PostgresHost host) {
             instanceof PostgresInstallation.Search.Found(var tools))) {
       return Optional.empty();
     }
+    return hbaFailure(tools, after.pgHba(), after).map("postgresql.pg_hba: "::concat);
+  }
+
+  /** Why a promoted standby would keep its own access rules instead of loading the primary's. */
+  Optional<String> ofPrimaryHba(DynamicSettings dynamic) {
+    var lines = RoleSettings.of(SettingsRole.PRIMARY, dynamic, host.settings()).hba();
+    if (lines.isEmpty()
+        || lines.equals(host.files().current(dynamic).hba())
+        || !(host.resources().tools().find()
+            instanceof PostgresInstallation.Search.Found(var tools))) {
+      return Optional.empty();
+    }
+    try {
+      return hbaFailure(tools, lines, dynamic).map("the pg_hba of the primary: "::concat);
+    } catch (IOException _) {
+      // As for a restart, a trial without a verdict is no obstacle.
+      return Optional.empty();
+    }
+  }
+
+  private Optional<String> hbaFailure(Tools tools, List<String> lines, DynamicSettings dynamic)
+      throws IOException {
     var place = ConfLocation.of(host.settings());
     var conf = new PgConf(place, tools.binaries().version());
     var validators =
         new SettingLookup(tools.binaries(), tools.user(), conf, VALIDATORS)
-            .with(host.files().accepted(tools, after))
+            .with(host.files().accepted(tools, dynamic))
             .filter(it -> !it.isEmpty());
     return new HbaTrial(tools.binaries(), tools.user(), host.dataDir(), place.directory())
-        .failure(after.pgHba(), validators.map(it -> Map.of(VALIDATORS, it)).orElse(Map.of()))
-        .map("postgresql.pg_hba: "::concat);
+        .failure(lines, validators.map(it -> Map.of(VALIDATORS, it)).orElse(Map.of()));
   }
 
   /** How a change of the settings would lock agents out, a sentence each. */

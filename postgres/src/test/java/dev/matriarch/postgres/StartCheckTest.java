@@ -13,6 +13,7 @@ import dev.matriarch.postgres.process.HbaTrial;
 import dev.matriarch.postgres.process.PgBinaries;
 import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.ServerKeys;
 import dev.matriarch.protocol.sync.StandbyNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -144,6 +145,24 @@ class StartCheckTest {
     } finally {
       Files.writeString(file, good);
     }
+  }
+
+  @Test
+  void aStandbyTriesTheRulesThatItWouldHaveAsThePrimary() throws Exception {
+    var good = "host all all 10.0.0.0/8 md5";
+    var signal = Files.createFile(host.dataDir().resolve("standby.signal"));
+    try {
+      assertThat(check.ofPrimaryHba(withPrimaryHba(good))).isEmpty();
+      assertThat(check.ofPrimaryHba(withPrimaryHba(good + " color=red")).orElseThrow())
+          .contains("color");
+    } finally {
+      Files.delete(signal);
+    }
+  }
+
+  private DynamicSettings withPrimaryHba(String line) {
+    return host.dynamic()
+        .withServerKeys(new ServerKeys(Map.of(), Map.of("pg_hba_primary", List.of(line))));
   }
 
   @Test

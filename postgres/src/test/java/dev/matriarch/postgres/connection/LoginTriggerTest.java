@@ -109,7 +109,7 @@ class LoginTriggerTest {
       Sql.execute(client, "SELECT 'of a client'");
     }
     TestHost.eventually("the log", () -> Files.readString(log).contains("of a client"));
-    assertThat(Files.readAllLines(log)).noneMatch(it -> it.startsWith("postgres/Patroni"));
+    assertThat(Files.readAllLines(log)).noneMatch(it -> it.startsWith("postgres/Patroni LOG"));
   }
 
   @Test

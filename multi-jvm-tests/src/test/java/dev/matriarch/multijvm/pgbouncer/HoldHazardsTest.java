@@ -42,7 +42,11 @@ class HoldHazardsTest {
   }
 
   private Target.Link inTransaction() throws SQLException {
-    var link = poolers.target(standby).connect();
+    return inTransaction(poolers.target(standby));
+  }
+
+  private static Target.Link inTransaction(Target target) throws SQLException {
+    var link = target.connect();
     link.connection().setAutoCommit(false);
     link.ask("SELECT 1");
     return link;
@@ -51,8 +55,10 @@ class HoldHazardsTest {
   @Tag("timing-cluster")
   @Test
   void aLongTransactionRefusesTheSwitchoverAndIsNamed() throws SQLException {
-    try (var report = inTransaction()) {
+    try (var direct = inTransaction(leader.target());
+        var report = inTransaction()) {
       var pid = report.ask("SELECT pg_backend_pid()");
+      var older = direct.ask("SELECT pg_backend_pid()");
       var slowest =
           pooled.withoutErrors(
               () -> {
@@ -62,7 +68,8 @@ class HoldHazardsTest {
                     .isLessThan(Duration.ofSeconds(10));
                 assertThat(answer.status()).isEqualTo(412);
                 assertThat(answer.body())
-                    .contains("PgBouncer on " + standby, "pid %s, user postgres".formatted(pid));
+                    .contains("PgBouncer on " + standby, "pid %s, user postgres".formatted(pid))
+                    .doesNotContain("pid %s,".formatted(older));
               },
               "-c",
               "2",

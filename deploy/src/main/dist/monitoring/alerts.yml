@@ -19,6 +19,7 @@ groups:
         expr: >-
           (matriarch:condition{code=~"not_replicating|rehearsal_failed"} and on (scope, member)
             matriarch:condition{code=~"disk_full|data_rejected|logins_failing|login_refused|operation_failed|ahead_of_leader"})
+          or (matriarch:condition{code=~"no_vote|not_replicating|task_failing"} and on (scope, member) matriarch:condition{code="voter_disk_slow"})
           or (matriarch:condition{code="rehearsal_failed"} and on (scope, member) matriarch:condition{code="not_replicating"})
           or (matriarch:condition{code="leader_not_ready"} and on (scope, member) matriarch:condition{code="commits_failing", severity="alarm"})
           or (matriarch:condition{code=~"not_replicating|rehearsal_failed|no_failover_candidate|pgbouncer_locked_out|virtual_ip_failing"} and on (scope)

@@ -215,6 +215,18 @@ tests:
           - {labels: '{alertname="MatriarchCondition", code="second_site_missing"}', value: 1}
           - {labels: '{alertname="MatriarchCondition", code="not_replicating", member="c"}', value: 1}
           - {labels: '{alertname="MatriarchCondition", code="new_code", member="a"}', value: 1}
+  # The disk of a member hangs.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_condition{scope="main", name="b", code="voter_disk_slow", severity="warning", member="a"}', values: '_ _ 1x8'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="not_replicating", severity="warning", member="a"}', values: '_ _ 1x8'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="no_vote", severity="warning", member="a"}', values: '_ _ 1x8'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="task_failing", severity="warning", member="a"}', values: '_ _ 1x8'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 50s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="voter_disk_slow", member="a"}', value: 1}
   # A consequence that outlasts its cause fires.
   - interval: 5s
     input_series:

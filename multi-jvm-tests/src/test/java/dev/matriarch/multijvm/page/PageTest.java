@@ -121,6 +121,7 @@ class PageTest {
         new MutationObserver(() => weights.push(document.body.dataset.weight))
           .observe(document.body, { attributeFilter: ['data-weight'] });
         """);
+    var timeline = cluster.awaitTimeline(leader);
     OsProcess.signal("STOP", cluster.processes(leader));
     try {
       var next = cluster.awaitPrimary(cluster.others(leader), TestCluster.TIMEOUT);
@@ -131,7 +132,8 @@ class PageTest {
       browser.awaitText(".leads h3", next.name());
       browser.awaitText("#failovers", "promotion");
       browser.awaitText("#wellbeing", leader + " is unreachable");
-      browser.awaitText("#happened", next + " was promoted to primary");
+      browser.awaitText(
+          "#happened", next + " was promoted to primary on timeline " + (timeline + 1));
       browser.awaitText("#happened", "Events of %s may be missing".formatted(leader));
       keep("lost");
     } finally {

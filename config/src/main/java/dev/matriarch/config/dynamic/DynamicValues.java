@@ -177,7 +177,7 @@ public final class DynamicValues {
         unused.put(pathOf(key), withoutEffect.get(key));
       } else if (meant.isEmpty()
           && path.equals("postgresql")
-          && !(entry.getValue() instanceof Map)) {
+          && Quantity.parameter(entry.getValue()).isPresent()) {
         unused.put(pathOf(key), IgnoredKeys.IS_PARAMETER);
       } else {
         warnings.add(

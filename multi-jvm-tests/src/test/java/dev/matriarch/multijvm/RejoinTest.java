@@ -138,7 +138,14 @@ class RejoinTest {
         "the rewind",
         TestCluster.TIMEOUT,
         () -> old.dataDir().resolve("large").toFile().length() > 0);
-    var rewind = titled(old, "pg_rewind");
+    var rewind =
+        ProcessHandle.of(old.agentPid().orElseThrow())
+            .orElseThrow()
+            .descendants()
+            .mapToLong(ProcessHandle::pid)
+            .filter(pid -> OsProcess.title(pid).contains("pg_rewind"))
+            .toArray();
+    assertThat(rewind).isNotEmpty();
     OsProcess.signal("STOP", rewind);
     Files.delete(next.dataDir().resolve("large"));
     third.thawAgent();
@@ -150,7 +157,10 @@ class RejoinTest {
 
     CLUSTER.awaitHealthy();
     assertThat(String.join("\n", old.logSince(mark)))
-        .containsSubsequence("pg_rewind completed", "restarting the agent's components");
+        .containsSubsequence(
+            "restart after the current operation",
+            "pg_rewind completed",
+            "restarting the agent's components");
     assertThat(asideOf(old)).isEqualTo(before);
   }
 

@@ -230,6 +230,8 @@ class PatronictlTest {
               .replace(leader.name(), "LEADER")
               .replace(replica.name(), "REPLICA")
               .replaceAll("\\d{4}-\\d\\d-\\d\\d[T ][\\d:.+-]+", "TIME")
+              // Patroni 5.0 has reworded this prompt, and ours has the words of 4.1.
+              .replace("perform switchover in cluster", "switchover cluster")
               .replaceAll("(status code=\\d+), .*", "$1")
               .lines()
               .filter(it -> it.contains("Maintenance") || !it.matches("([-+|@ ].*)?"))

@@ -61,6 +61,7 @@ record Recovery(TestCluster cluster, PostgresPrograms programs, Backup backup) {
     autovacuum = off
     fsync = off
     shared_buffers = 32MB
+    min_wal_size = 128MB
     dynamic_shared_memory_type = mmap
     """
         .formatted(home);

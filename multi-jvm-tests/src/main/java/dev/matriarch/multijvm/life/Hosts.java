@@ -37,18 +37,16 @@ final class Hosts {
   /** Beyond the numbers of the hosts that a life adds. */
   private static final int ETCD_HOST = 20;
 
-  private static final String DYNAMIC =
+  private static final String PARAMETERS =
       """
-      backup: {stanza: main}
-      postgresql:
-        parameters:
-          wal_level: logical
-          archive_mode: 'on'
-          archive_timeout: 60s
-          archive_command: pgbackrest --stanza=main archive-push %p
-          max_wal_size: 96MB
-          wal_keep_size: 64MB
-          dynamic_shared_memory_type: mmap
+      parameters:
+        wal_level: logical
+        archive_mode: 'on'
+        archive_timeout: 60s
+        archive_command: pgbackrest --stanza=main archive-push %p
+        max_wal_size: 96MB
+        wal_keep_size: 64MB
+        dynamic_shared_memory_type: mmap
       """;
 
   private final TestCluster cluster;
@@ -72,7 +70,8 @@ final class Hosts {
     poolers = PgBouncers.ofInit(cluster, Unpacked.path("pgbouncer", "newest").toString());
     for (var node : cluster.nodes()) {
       node.setPrograms(programs(isModern ? NEW_MAJOR : OLD_MAJOR));
-      node.edit("    postgresql:\n", DYNAMIC.indent(4));
+      node.edit("  dcs:\n", "  dcs:\n    backup: {stanza: main}\n");
+      node.edit("      parameters:\n", PARAMETERS.indent(6));
       if (isModern) {
         ModernSite.configure(node);
       }

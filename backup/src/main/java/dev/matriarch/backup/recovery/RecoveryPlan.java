@@ -27,8 +27,6 @@ public record RecoveryPlan(
     Optional<StoredConfiguration> configuration,
     Instant lastWrite,
     boolean isOfFormerData) {
-  private static final long DEFAULT_SEGMENT_BYTES = 16 << 20;
-
   /**
    * Blocks while it reads the repository.
    *
@@ -39,7 +37,9 @@ public record RecoveryPlan(
     var stanza = new SelectedRepository(pgBackRest).info();
     var listed = new HashMap<Stanza.Database, ListedArchive>();
     Function<Stanza.Database, ListedArchive> archives =
-        it -> listed.computeIfAbsent(it, _ -> archive(pgBackRest, stanza, it));
+        it ->
+            listed.computeIfAbsent(
+                it, _ -> ListedArchive.ofBackups(pgBackRest, stanza, List.of(it)));
 
     return switch (RecoveryRules.choose(stanza, archives::apply, request)) {
       case RecoveryRules.Refused it ->
@@ -55,18 +55,6 @@ public record RecoveryPlan(
             !database.equals(current));
       }
     };
-  }
-
-  private static ListedArchive archive(
-      PgBackRest pgBackRest, Stanza stanza, Stanza.Database database) {
-    var segmentBytes =
-        stanza.backups().reversed().stream()
-            .filter(it -> it.database().equals(database))
-            .flatMap(
-                it -> BackupManifest.read(pgBackRest, it).segmentBytes(it.firstSegment()).stream())
-            .findFirst()
-            .orElse(DEFAULT_SEGMENT_BYTES);
-    return new ListedArchive(pgBackRest, List.of(database), segmentBytes);
   }
 
   /** Present if the operator has accepted a damaged backup. */

@@ -43,6 +43,8 @@ public final class ListedArchive implements WalArchive {
 
   private static final Pattern DIRECTORY = Pattern.compile("[0-7][0-9A-F]{15}");
 
+  private static final long DEFAULT_SEGMENT_BYTES = 16 << 20;
+
   private record File(RepositoryReader reader, String path, Instant time) {}
 
   private final PgBackRest pgBackRest;
@@ -71,6 +73,19 @@ public final class ListedArchive implements WalArchive {
     this.pgBackRest = pgBackRest;
     this.databases = List.copyOf(databases);
     this.segmentBytes = segmentBytes;
+  }
+
+  /** For a host without the data, where only the backups tell the size of a segment. */
+  public static ListedArchive ofBackups(
+      PgBackRest pgBackRest, Stanza stanza, List<Stanza.Database> databases) {
+    var segmentBytes =
+        stanza.backups().reversed().stream()
+            .filter(it -> databases.contains(it.database()))
+            .flatMap(
+                it -> BackupManifest.read(pgBackRest, it).segmentBytes(it.firstSegment()).stream())
+            .findFirst()
+            .orElse(DEFAULT_SEGMENT_BYTES);
+    return new ListedArchive(pgBackRest, databases, segmentBytes);
   }
 
   /** The names of the segments in a directory; "" has the directories and all other files. */

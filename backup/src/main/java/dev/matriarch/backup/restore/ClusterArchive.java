@@ -3,7 +3,6 @@ package dev.matriarch.backup.restore;
 import dev.matriarch.backup.repository.ListedArchive;
 import dev.matriarch.backup.repository.PgBackRest;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.backup.ArchiveCoverage;
 import dev.matriarch.protocol.backup.BackupRules;
@@ -31,8 +30,6 @@ public record ClusterArchive(
     Stanza stanza,
     List<Stanza.Database> own,
     ListedArchive wal) {
-  private static final int DEFAULT_SEGMENT_BYTES = 16 << 20;
-
   /**
    * Reads the list of backups.
    *
@@ -49,12 +46,11 @@ public record ClusterArchive(
         stanza.databases().stream()
             .filter(it -> identifier.equals(Optional.of(it.systemIdentifier())))
             .toList();
-    int segmentBytes =
+    var wal =
         ControlFile.read(host.dataDir())
-            .map(ControlData::walSegmentBytes)
-            .orElse(DEFAULT_SEGMENT_BYTES);
-    return new ClusterArchive(
-        view, pgBackRest, stanza, own, new ListedArchive(pgBackRest, own, segmentBytes));
+            .map(it -> new ListedArchive(pgBackRest, own, it.walSegmentBytes()))
+            .orElseGet(() -> ListedArchive.ofBackups(pgBackRest, stanza, own));
+    return new ClusterArchive(view, pgBackRest, stanza, own, wal);
   }
 
   /** Empty without backups, and in a standby cluster, which writes no WAL of its own. */

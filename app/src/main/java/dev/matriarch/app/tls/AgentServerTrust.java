@@ -1,10 +1,10 @@
 package dev.matriarch.app.tls;
 
+import dev.matriarch.config.pem.AnyHost;
 import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
 import dev.matriarch.config.yaml.Problem;
-import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -20,13 +20,14 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * Verifies the REST API of an agent. A certificate passes if the agents would accept it as a
  * member's, at whatever address, or if it is valid for the host by the {@code ctl} section's CA.
  */
-public final class AgentServerTrust extends X509ExtendedTrustManager {
+public final class AgentServerTrust extends AnyHost {
   private final MemberTrust members;
   private final Predicate<X509Certificate> isRevoked;
   private final Supplier<TrustManager> others;
 
   private AgentServerTrust(
       MemberTrust members, Predicate<X509Certificate> isRevoked, Supplier<TrustManager> others) {
+    super(members);
     this.members = members;
     this.isRevoked = isRevoked;
     this.others = others;
@@ -77,40 +78,5 @@ public final class AgentServerTrust extends X509ExtendedTrustManager {
     } catch (CertificateException e) {
       throw isOfCluster ? new CertificateException(refusal.get(), e) : e;
     }
-  }
-
-  @Override
-  public void checkServerTrusted(X509Certificate[] chain, String exchange, Socket socket)
-      throws CertificateException {
-    checkServerTrusted(chain, exchange);
-  }
-
-  @Override
-  public void checkServerTrusted(X509Certificate[] chain, String exchange)
-      throws CertificateException {
-    members.checkServerTrusted(chain, exchange);
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String exchange, SSLEngine engine)
-      throws CertificateException {
-    checkClientTrusted(chain, exchange);
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String exchange, Socket socket)
-      throws CertificateException {
-    checkClientTrusted(chain, exchange);
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String exchange)
-      throws CertificateException {
-    members.checkClientTrusted(chain, exchange);
-  }
-
-  @Override
-  public X509Certificate[] getAcceptedIssuers() {
-    return members.getAcceptedIssuers();
   }
 }

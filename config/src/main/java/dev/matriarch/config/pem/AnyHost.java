@@ -8,7 +8,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /** Accepts a trusted certificate for any host: the checks without a connection know no name. */
-public final class AnyHost extends X509ExtendedTrustManager {
+public class AnyHost extends X509ExtendedTrustManager {
   private final X509TrustManager trust;
 
   public AnyHost(X509TrustManager trust) {

@@ -84,6 +84,16 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
       Collection<MemberStatus> members,
       Predicate<Candidate> suits,
       Comparator<MemberStatus> byWal) {
+    return best(leader, siteOf(leader, members), members, suits, byWal);
+  }
+
+  /** The same, for a caller that has the leader's site but not its status. */
+  public Optional<NodeId> best(
+      NodeId leader,
+      Optional<String> site,
+      Collection<MemberStatus> members,
+      Predicate<Candidate> suits,
+      Comparator<MemberStatus> byWal) {
     var candidates =
         members.stream()
             .filter(it -> !it.node().equals(leader) && admits(it))
@@ -95,7 +105,7 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
         .map(Candidate::status)
         .max(
             byWal
-                .thenComparing(onSiteOf(leader, members)::test)
+                .thenComparing(isOn(site)::test)
                 .thenComparingInt(it -> it.tags().failoverPriority())
                 .thenComparing(MemberStatus::node, Comparator.reverseOrder()))
         .map(MemberStatus::node);
@@ -118,17 +128,19 @@ public record Ranking(Optional<SyncSet> sync, boolean getsMissingWal, boolean ne
             members,
             it -> it.status().streams() || streamed.contains(it.node()),
             Comparator.comparing((MemberStatus it) -> sync.filter(it::isIn).isPresent())
-                .thenComparing(getsWal.and(onSiteOf(leader, members))::test)
+                .thenComparing(getsWal.and(isOn(siteOf(leader, members)))::test)
                 .thenComparingInt(it -> getsWal.test(it) ? it.tags().failoverPriority() : 0)
                 .thenComparing(BY_REPORTED_POSITION));
   }
 
-  private static Predicate<MemberStatus> onSiteOf(NodeId leader, Collection<MemberStatus> members) {
-    var site =
-        members.stream()
-            .filter(it -> it.node().equals(leader))
-            .findAny()
-            .flatMap(it -> it.tags().site());
+  private static Optional<String> siteOf(NodeId leader, Collection<MemberStatus> members) {
+    return members.stream()
+        .filter(it -> it.node().equals(leader))
+        .findAny()
+        .flatMap(it -> it.tags().site());
+  }
+
+  private static Predicate<MemberStatus> isOn(Optional<String> site) {
     return it -> site.isPresent() && it.tags().site().equals(site);
   }
 

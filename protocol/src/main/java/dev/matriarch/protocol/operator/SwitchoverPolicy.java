@@ -141,11 +141,10 @@ public final class SwitchoverPolicy {
     return Ranking.forSwitchover(view.sync())
         .best(
             view.self(),
+            view.site(),
             considered,
             it -> objection(kind, it.status(), view).isEmpty(),
-            Comparator.comparing(view::lagBytes, Comparator.reverseOrder())
-                .thenComparing(
-                    it -> view.site().isPresent() && it.tags().site().equals(view.site())))
+            Comparator.comparing(view::lagBytes, Comparator.reverseOrder()))
         .<Verdict>map(Verdict.HandOver::new)
         .orElseGet(() ->
             refuse(

@@ -60,6 +60,12 @@ public record ElectionOrders(
         fenceFor, fetch, incarnation.or(() -> number), guardFor, awaitsTimeline);
   }
 
+  /** Asks for the confirmation of {@code change}, unless another one is awaited. */
+  public ElectionOrders orGuarding(Optional<Long> change) {
+    return new ElectionOrders(
+        fenceFor, fetch, incarnation, guardFor.or(() -> change), awaitsTimeline);
+  }
+
   public ElectionOrders withoutFence() {
     return new ElectionOrders(Optional.empty(), fetch, incarnation, guardFor, awaitsTimeline);
   }

@@ -30,6 +30,10 @@ import java.util.stream.Collectors;
  * marker, and its guardian's deadline is within both. There is thus one leader throughout, whether
  * or not the write is applied. Until then the attempt can be canceled by deleting the invitation,
  * which makes a delayed write of the marker fail.
+ *
+ * <p>The same holds for the virtual IP addresses, which the voters protect for much less than
+ * etcd's lease. Their keeper outlives the agent, so it gets the shorter deadline before the marker
+ * is sent.
  */
 final class LeavingLeaderRules {
   /** The time for all agents to restart their actor systems and connect to each other. */
@@ -42,6 +46,9 @@ final class LeavingLeaderRules {
 
     record Cancel(String because) implements Move {}
 
+    /** Only the node's confirmation of the addresses' shorter deadline is missing. */
+    record Shorten() implements Move {}
+
     record Mark() implements Move {}
   }
 
@@ -52,12 +59,14 @@ final class LeavingLeaderRules {
       return new Move.Cancel(obstacle.get());
     }
     var awaited = awaited(state, keys, leading, note, now);
-    if (awaited.isEmpty()) {
+    if (awaited.isEmpty()
+        && state.shortening().isPresent()
+        && state.shortening().equals(state.local().guardedFor())) {
       return new Move.Mark();
     }
     return now.compareTo(state.since().plus(ATTEMPT_TIMEOUT)) < 0
-        ? new Move.Wait(awaited.get())
-        : new Move.Cancel("timed out: " + awaited.get());
+        ? awaited.<Move>map(Move.Wait::new).orElseGet(Move.Shorten::new)
+        : new Move.Cancel("timed out: " + awaited.orElse("the guardian has no deadline"));
   }
 
   private static Optional<String> awaited(
@@ -116,6 +125,13 @@ final class LeavingLeaderRules {
     }
     if (until.compareTo(state.guardianDeadline()) < 0) {
       return Optional.of("PostgreSQL is running under a longer lease, which must run down first");
+    }
+    if (state
+        .electionView()
+        .flatMap(ElectionView::addressUntil)
+        .filter(it -> it.compareTo(now) > 0)
+        .isEmpty()) {
+      return Optional.of("the members have not confirmed this leader yet");
     }
     var half = Duration.ofMillis(record.ttlMs() / 2);
     return until.minus(now).compareTo(half) < 0 || leading.until().minus(now).compareTo(half) < 0

@@ -4,7 +4,9 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdKeys;
 import dev.matriarch.protocol.etcd.key.StatusKey;
+import dev.matriarch.protocol.etcd.state.EtcdRole;
 import dev.matriarch.protocol.etcd.state.HeldLease;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
@@ -48,11 +50,17 @@ public record LeavingMachine(NodeId self) {
       case LeavingInput.LocalChanged(_, var local) -> turn.local = local;
       case LeavingInput.Asked _ -> invite(turn);
     }
+    var isReady = false;
     if (turn.restarting) {
       whileRestarting(turn);
     } else if (!turn.hasLeft()) {
-      followKeys(turn);
+      isReady = followKeys(turn);
     }
+    // An attempt that stalls or is canceled must not cost a healthy leader its addresses.
+    turn.shortening =
+        isReady || turn.markerSent
+            ? turn.shortening.or(() -> Optional.of(turn.now.toNanos()))
+            : Optional.empty();
     updateElection(turn);
     show(turn);
     return turn.end();
@@ -104,10 +112,11 @@ public record LeavingMachine(NodeId self) {
             turn.write(LeavingLeaderRules.invite(self, turn.leading().orElseThrow().tenure(), it)));
   }
 
-  private void followKeys(LeavingTurn turn) {
+  /** Returns whether this member is the leader, and about to send the marker. */
+  private boolean followKeys(LeavingTurn turn) {
     if (turn.keys().isEmpty()) {
       adviseIfEtcdIsGone(turn);
-      return;
+      return false;
     }
     var keys = turn.keys().get();
     var everybody = InvitationRules.invitation(keys);
@@ -124,30 +133,32 @@ public record LeavingMachine(NodeId self) {
     } else if (turn.note.isPresent() && keys.leaving().modified() != turn.note.get().attempt()) {
       turn.restart(Optional.empty(), "leaving etcd was canceled");
     } else if (keys.leaving().modified() > 0 && turn.mayWrite()) {
-      turn.leading()
-          .ifPresent(leading -> {
-            if (turn.note.isEmpty() || invitation.isEmpty()) {
-              turn.log("leaving etcd was canceled: the leader has changed");
-              turn.write(
-                  LeavingLeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
-              return;
-            }
-            switch (LeavingLeaderRules.next(
-                turn.end().state(), keys, leading, invitation.get(), turn.now)) {
-              case LeavingLeaderRules.Move.Wait(var because) ->
-                  turn.log("preparing to leave etcd: " + because);
-              case LeavingLeaderRules.Move.Cancel(var because) -> {
-                turn.log("leaving etcd was canceled: " + because);
-                turn.write(
-                    LeavingLeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
-              }
-              case LeavingLeaderRules.Move.Mark() -> {
-                turn.markerSent = true;
-                turn.write(LeavingLeaderRules.mark(self, leading.tenure(), keys));
-              }
-            }
-          });
+      return turn.leading().map(it -> lead(turn, keys, it, invitation)).orElse(false);
     }
+    return false;
+  }
+
+  private boolean lead(
+      LeavingTurn turn, EtcdKeys keys, EtcdRole.Leading leading, Optional<LeavingNote> invitation) {
+    var move =
+        turn.note.isEmpty() || invitation.isEmpty()
+            ? new LeavingLeaderRules.Move.Cancel("the leader has changed")
+            : LeavingLeaderRules.next(
+                turn.end().state(), keys, leading, invitation.get(), turn.now);
+    switch (move) {
+      case LeavingLeaderRules.Move.Wait(var because) ->
+          turn.log("preparing to leave etcd: " + because);
+      case LeavingLeaderRules.Move.Cancel(var because) -> {
+        turn.log("leaving etcd was canceled: " + because);
+        turn.write(LeavingLeaderRules.cancel(self, leading.tenure(), keys.leaving().modified()));
+      }
+      case LeavingLeaderRules.Move.Shorten() -> {}
+      case LeavingLeaderRules.Move.Mark() -> {
+        turn.markerSent = true;
+        turn.write(LeavingLeaderRules.mark(self, leading.tenure(), keys));
+      }
+    }
+    return move instanceof LeavingLeaderRules.Move.Shorten;
   }
 
   /**
@@ -241,7 +252,10 @@ public record LeavingMachine(NodeId self) {
   }
 
   private void show(LeavingTurn turn) {
-    var view = turn.hasLeft() ? turn.electionView : turn.etcdView.map(it -> withinBoth(turn, it));
+    var view =
+        turn.hasLeft()
+            ? turn.electionView
+            : turn.etcdView.map(it -> shortened(turn, withinBoth(turn, it)));
     if (view.isPresent() && !turn.shown.equals(view)) {
       turn.shown = view;
       turn.effects.add(new LeavingEffect.Show(view.get()));
@@ -277,9 +291,24 @@ public record LeavingMachine(NodeId self) {
             && view.lease() instanceof LeaseView.Mine(var ballot, var until, var record)
             && turn.electionLeaseEnd.compareTo(until) < 0
         ? view.withLease(new LeaseView.Mine(ballot, turn.electionLeaseEnd, record), view)
-            .withAddressUntil(
-                view.addressUntil().map(it -> Collections.min(List.of(it, turn.electionLeaseEnd))))
         : view;
+  }
+
+  /**
+   * Limits the addresses' deadline to that of the election, and asks the node for a confirmation.
+   * It gives the keeper its order before it reports.
+   */
+  private static ElectionView shortened(LeavingTurn turn, ElectionView view) {
+    if (turn.shortening.isEmpty()) {
+      return view;
+    }
+    var granted = turn.electionView.flatMap(ElectionView::addressUntil);
+    return view.with()
+        .addressUntil(
+            view.addressUntil()
+                .flatMap(own -> granted.map(it -> Collections.min(List.of(own, it)))))
+        .orders(view.orders().orGuarding(turn.shortening))
+        .build();
   }
 
   private static Duration later(Duration one, Duration other) {

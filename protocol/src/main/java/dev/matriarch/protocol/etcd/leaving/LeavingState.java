@@ -18,6 +18,8 @@ import java.util.Optional;
  * @param electionView the leadership according to the built-in election
  * @param guardianDeadline the latest deadline that the guardian may have
  * @param electionLeaseEnd the latest end of a lease that the election has granted this member
+ * @param shortening numbers the period in which the virtual IP addresses follow the election's
+ *     lease; the node confirms it as {@link LocalPostgres#guardedFor}
  * @param markerSent whether this member has sent the marker, which may be applied at any time
  * @param bootstrap the first cluster record that the election was given
  * @param triedAt when this member last wrote to etcd or requested a restart
@@ -35,6 +37,7 @@ public record LeavingState(
     Optional<LocalPostgres> reportedLocal,
     Duration guardianDeadline,
     Duration electionLeaseEnd,
+    Optional<Long> shortening,
     boolean markerSent,
     Optional<BootstrapConfig> bootstrap,
     Duration triedAt,
@@ -54,6 +57,7 @@ public record LeavingState(
         Optional.empty(),
         now,
         Duration.ZERO,
+        Optional.empty(),
         false,
         Optional.empty(),
         Duration.ZERO,

@@ -31,6 +31,7 @@ final class LeavingTurn {
   Optional<LocalPostgres> reportedLocal;
   Duration guardianDeadline;
   Duration electionLeaseEnd;
+  Optional<Long> shortening;
   boolean markerSent;
   Optional<BootstrapConfig> bootstrap;
   Duration triedAt;
@@ -49,6 +50,7 @@ final class LeavingTurn {
     reportedLocal = before.reportedLocal();
     guardianDeadline = before.guardianDeadline();
     electionLeaseEnd = before.electionLeaseEnd();
+    shortening = before.shortening();
     markerSent = before.markerSent();
     bootstrap = before.bootstrap();
     triedAt = before.triedAt();
@@ -115,6 +117,7 @@ final class LeavingTurn {
             reportedLocal,
             guardianDeadline,
             electionLeaseEnd,
+            shortening,
             markerSent,
             bootstrap,
             triedAt,

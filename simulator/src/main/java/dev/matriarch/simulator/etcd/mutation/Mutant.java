@@ -119,6 +119,7 @@ public record Mutant(Optional<EtcdRule> off) {
         it.reportedLocal(),
         told,
         it.electionLeaseEnd(),
+        it.shortening(),
         it.markerSent() && !told.isZero(),
         it.bootstrap(),
         it.triedAt(),

@@ -160,7 +160,8 @@ class LeavingMachineTest {
   }
 
   private static ElectionView withEtcd(Duration until) {
-    return mine(until, record(VoterSet.withUnknownStores(Set.of())), Set.of());
+    return mine(until, record(VoterSet.withUnknownStores(Set.of())), Set.of())
+        .withAddressUntil(Optional.of(until));
   }
 
   private static ElectionView byMembers(
@@ -169,7 +170,31 @@ class LeavingMachineTest {
         VoterSet.withUnknownStores(Set.of())
             .with(new Voter(A, new StoreId("sa")))
             .with(new Voter(B, new StoreId("sb")));
-    return mine(until, record(voters).withSync(Stream.of(sync).findFirst()), reachableVoters);
+    return mine(until, record(voters).withSync(Stream.of(sync).findFirst()), reachableVoters)
+        .withAddressUntil(Optional.of(until.minus(TTL).plusSeconds(2)));
+  }
+
+  /** The node reports that it has acted on the view that it was shown. */
+  private void confirms() {
+    var it = state.local();
+    takes(
+        new LeavingInput.LocalChanged(
+            now,
+            new LocalPostgres(
+                it.promotable(),
+                it.hasData(),
+                it.primaryOn(),
+                it.position(),
+                it.systemIdentifier(),
+                it.priority(),
+                it.lagMaxBytes(),
+                it.replication(),
+                state.shown().orElseThrow().orders().guardFor(),
+                it.onLeadersSite(),
+                it.generation(),
+                it.hasRemains(),
+                it.archivedTimeline(),
+                it.releases())));
   }
 
   /**
@@ -252,6 +277,7 @@ class LeavingMachineTest {
     assertThat(state.because()).contains("standbys in etcd differ");
 
     takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B), both)));
+    confirms();
     write(new EtcdChange.PutSync(new SyncKey(Optional.of(A), Set.of(), 0)));
     assertThat(carriesOut()).isInstanceOf(EtcdWrite.Outcome.Refused.class);
   }
@@ -270,6 +296,7 @@ class LeavingMachineTest {
     assertThat(state.because()).contains("waiting for a synchronous standby");
 
     takes(new LeavingInput.LocalChanged(now, primaryWaitingFor(Optional.empty())));
+    confirms();
     assertThat(carriesOut()).isInstanceOf(EtcdWrite.Outcome.Done.class);
   }
 
@@ -350,10 +377,33 @@ class LeavingMachineTest {
     takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plusSeconds(3), Set.of(A, B))));
     assertThat(effect(LeavingEffect.Write.class)).isEmpty();
     takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B))));
+    confirms();
     assertThat(carriesOut()).isInstanceOf(EtcdWrite.Outcome.Done.class);
     assertThat(store.keys().leader().orElseThrow())
         .satisfies(it -> assertThat(it.isLeftMarker()).isTrue())
         .satisfies(it -> assertThat(it.lease()).isZero());
+  }
+
+  @Test
+  void theMarkerWaitsUntilTheAddressesHaveTheElectionsDeadline() {
+    isBeside();
+    var ofEtcd = now.plus(TTL);
+    now = now.plusSeconds(1);
+    var ready = byMembers(now.plus(TTL), Set.of(A, B));
+    takes(new LeavingInput.ElectionViewChanged(now, ready.withAddressUntil(Optional.empty())));
+    confirms();
+    assertThat(state.shown().orElseThrow().addressUntil()).contains(ofEtcd);
+
+    takes(new LeavingInput.ElectionViewChanged(now, ready));
+    assertThat(state.shown().orElseThrow().addressUntil()).isEqualTo(ready.addressUntil());
+    takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A))));
+    assertThat(state.shown().orElseThrow().addressUntil()).as("after a setback").contains(ofEtcd);
+    takes(new LeavingInput.ElectionViewChanged(now, ready));
+    assertThat(state.markerSent()).isFalse();
+
+    confirms();
+    assertThat(state.markerSent()).isTrue();
+    assertThat(state.shown().orElseThrow().addressUntil()).isEqualTo(ready.addressUntil());
   }
 
   @Test
@@ -362,6 +412,7 @@ class LeavingMachineTest {
     now = now.plusSeconds(1);
     var own = now.plus(TTL);
     takes(new LeavingInput.ElectionViewChanged(now, byMembers(own, Set.of(A, B))));
+    confirms();
     assertThat(state.markerSent()).isTrue();
     takes(new LeavingInput.EtcdViewChanged(now, withEtcd(own.plusSeconds(2))));
     assertThat(effect(LeavingEffect.Show.class).orElseThrow().view().lease())
@@ -373,6 +424,7 @@ class LeavingMachineTest {
     isBeside();
     now = now.plusSeconds(1);
     takes(new LeavingInput.ElectionViewChanged(now, byMembers(now.plus(TTL), Set.of(A, B))));
+    confirms();
     var mark = effect(LeavingEffect.Write.class).orElseThrow().write();
     write(new EtcdChange.Delete(EtcdKey.MATRIARCH));
     assertThat(store.write(mark)).isInstanceOf(EtcdWrite.Outcome.Refused.class);

@@ -6,6 +6,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.takeover.DroppedKeys;
+import dev.matriarch.config.takeover.Takeover;
 import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.persistence.etcd.EtcdCallException;
 import dev.matriarch.persistence.etcd.EtcdStore;
@@ -13,6 +14,7 @@ import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.protocol.etcd.key.MemberKey;
+import dev.matriarch.protocol.mode.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -106,6 +108,9 @@ public record TakeoverCheck(
     DroppedKeys.of(warnings, settings.unused())
         .forEach(it -> dropped.add("this member's configuration: " + it));
     ofDynamic.forEach(it -> dropped.add(source + ": " + it));
+    if (Mode.of(dynamic) == Mode.HANDED_BACK) {
+      dropped.add(source + ": hand_back is left from an earlier cluster, and would stop this one");
+    }
     var reading = DynamicSettingsReader.read(dynamic);
     var notes = new ArrayList<>(reading.warnings());
     reading
@@ -124,13 +129,22 @@ public record TakeoverCheck(
     return Files.exists(AgentDirectory.control(settings.cluster().dataDir()));
   }
 
-  /** Patroni's copy of the dynamic configuration would not tell: clones and backups carry it on. */
+  /**
+   * Patroni's copy of the dynamic configuration is weak evidence: clones and backups carry it on.
+   * It counts only if Patroni writes another file than {@code postgresql.conf}.
+   */
   private static boolean isPatronis(AgentSettings settings) {
+    if (settings.postgresql().isEmpty()) {
+      return false;
+    }
+    var local = settings.postgresql().get();
+    if (settings.unused().containsKey("postgresql.config_base_name")
+        && Files.exists(local.dataDir().resolve(Takeover.FILE))) {
+      return true;
+    }
     try {
-      return settings.postgresql().isPresent()
-          && new String(
-                  RootAccess.read(ConfLocation.of(settings.postgresql().get()).main()), ISO_8859_1)
-              .startsWith(PATRONIS_HEADER);
+      return new String(RootAccess.read(ConfLocation.of(local).main()), ISO_8859_1)
+          .startsWith(PATRONIS_HEADER);
     } catch (IOException _) {
       return false;
     }

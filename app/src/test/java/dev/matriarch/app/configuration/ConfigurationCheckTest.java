@@ -187,6 +187,16 @@ final class ConfigurationCheckTest {
   }
 
   @Test
+  void aTakeoverIsRefusedIfPatroniWritesAnotherConfigurationFile() throws IOException {
+    var file = member("  config_base_name: site\ncluster: {members: {node1: 127.0.0.1}}", "{}");
+    Files.writeString(folder.resolve("data/postgresql.conf"), "# as initdb wrote it\n");
+
+    assertThat(validate(file)).isEqualTo(1);
+    assertThat(obstacleToStart(file).orElseThrow())
+        .contains("config_base_name", "postgresql.base.conf");
+  }
+
+  @Test
   void aTakeoverIsNotValidWithoutAnAnswerFromEtcd() throws IOException {
     var file = member(etcdThatIsDown(), "{}");
     lastRunByPatroni();

@@ -103,7 +103,10 @@ public final class IgnoredKeys {
       keys.put(key, "it belongs in the dynamic configuration, under bootstrap.dcs.postgresql");
     }
     keys.put("database", "the agent always connects to the database postgres");
-    keys.put("config_base_name", "the configuration file is always postgresql.conf");
+    keys.put(
+        "config_base_name",
+        "the files are always postgresql.conf and postgresql.base.conf; give Patroni's these"
+            + " names");
     keys.put("krbsrvname", NOT_YET);
     return Map.copyOf(keys);
   }

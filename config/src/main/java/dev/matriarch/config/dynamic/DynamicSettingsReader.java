@@ -117,7 +117,7 @@ public final class DynamicSettingsReader {
     if (checkTimeline) {
       unused.put("check_timeline", "candidates are always compared by timeline and WAL position");
     }
-    var pause = root.flag(Mode.PAUSE_KEY, false);
+    var pause = root.flag(Mode.PAUSE_KEY, false) || Mode.of(root.values()).isHandingBack();
     var _ = root.read(Mode.LEADER_KEY, "none", "a member's name", Optional::of);
     var _ = root.read(Mode.HAND_BACK_KEY, "none", "begun or confirmed", Optional::of);
     var useSlots = postgresql.flag("use_slots", true);

@@ -54,14 +54,19 @@ class SettingsChangeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"pause", "stopped_leader", "hand_back"})
-  void aHandBackIsNotTakenBack(String key) {
-    var marked =
-        Map.<String, Object>of("pause", true, "stopped_leader", "n1", "hand_back", "begun");
+  @CsvSource({"pause, begun", "stopped_leader, begun", "hand_back, begun", "pause, confirmed"})
+  void aHandBackIsNotTakenBack(String key, String step) {
+    var marked = Map.<String, Object>of("pause", true, "stopped_leader", "n1", "hand_back", step);
     var request = new SettingsRequest(false, "{\"%s\": null}".formatted(key), Optional.empty());
     assertThat(SettingsChange.of(marked, request))
         .isInstanceOfSatisfying(
             SettingsChange.Invalid.class, it -> assertThat(it.why()).contains("handed back"));
+  }
+
+  @Test
+  void aConfirmedHandBackIsPausedEvenWithoutThatKey() {
+    var marked = Map.<String, Object>of("stopped_leader", "n1", "hand_back", "confirmed");
+    assertThat(DynamicSettingsReader.read(marked).settings().pause()).isTrue();
   }
 
   @ParameterizedTest

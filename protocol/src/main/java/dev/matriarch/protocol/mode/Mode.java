@@ -16,7 +16,8 @@ import java.util.Set;
  *
  * <p>A key counts only together with those before it. For example, {@code patronictl resume}
  * removes {@code pause} from a stopped cluster in etcd, and leaves {@code stopped_leader}. That
- * cluster is running, and the leftover key must not turn its next pause into a stop.
+ * cluster is running, and the leftover key must not turn its next pause into a stop. A confirmed
+ * hand-back is the exception: whoever removes {@code pause} in etcd, its primary keeps running.
  */
 public enum Mode {
   RUNNING,
@@ -43,7 +44,14 @@ public enum Mode {
   private static final String CONFIRMED = "confirmed";
 
   /** The mode that a dynamic configuration asks for. Any content is accepted. */
-  public static Mode of(Map<String, ?> config) {
+  public static Mode of(Map<?, ?> config) {
+    return !text(config, LEADER_KEY).isBlank() && text(config, HAND_BACK_KEY).equals(CONFIRMED)
+        ? HANDED_BACK
+        : spelledOut(config);
+  }
+
+  /** The mode that has all of its keys, and that Patroni therefore takes for a pause too. */
+  private static Mode spelledOut(Map<?, ?> config) {
     if (!TRUE.contains(text(config, PAUSE_KEY).strip().toLowerCase(Locale.ROOT))) {
       return RUNNING;
     }
@@ -58,7 +66,7 @@ public enum Mode {
   }
 
   /** YAML reads {@code on} as a Boolean, and a member's name such as {@code 1} as a number. */
-  private static String text(Map<String, ?> config, String key) {
+  private static String text(Map<?, ?> config, String key) {
     var value = config.get(key);
     return value instanceof String || value instanceof Number || Boolean.TRUE.equals(value)
         ? String.valueOf(value)
@@ -140,7 +148,8 @@ public enum Mode {
       Map<String, Object> current, Map<String, Object> wanted) {
     var stored = new LinkedHashMap<>(wanted);
     of(current).ignoredKeys().forEach(key -> stored.remove(key, current.get(key)));
-    return withoutLeftovers(stored);
+    spelledOut(stored).ignoredKeys().forEach(stored::remove);
+    return stored;
   }
 
   private List<String> ignoredKeys() {

@@ -24,7 +24,9 @@ class ModeTest {
   @ParameterizedTest
   @CsvSource({
     "     ,    ,          , RUNNING",
-    "false, a  , confirmed, RUNNING",
+    "false, a  , confirmed, HANDED_BACK",
+    "     , a  , confirmed, HANDED_BACK",
+    "     ,    , confirmed, RUNNING",
     "     , a  , begun    , RUNNING",
     "Yes  ,    ,          , PAUSED",
     "true ,    , confirmed, PAUSED",
@@ -67,6 +69,12 @@ class ModeTest {
     var wanted = new HashMap<>(current);
     wanted.put("stopped_leader", "a");
     assertThat(Mode.of(Mode.toStore(current, wanted))).isEqualTo(Mode.STOPPED);
+  }
+
+  @Test
+  void aHandBackIsNeverStoredWithoutThePause() {
+    var wanted = Map.<String, Object>of("stopped_leader", "a", "hand_back", "confirmed");
+    assertThat(Mode.toStore(PLAIN, wanted)).isEmpty();
   }
 
   /** The manual's rows and columns are in the order of the constants. */

@@ -1,5 +1,8 @@
 package dev.matriarch.simulator.etcd;
 
+import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdWrite;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -21,6 +24,8 @@ import dev.matriarch.simulator.world.Slots;
 import dev.matriarch.simulator.world.StandbyDrill;
 import dev.matriarch.simulator.world.World;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -132,8 +137,28 @@ public final class EtcdWorld extends World<EtcdHost> {
   @Override
   public void handBack() {
     if (off.isEmpty() && !leaves && setup.patroni() == 0) { // as for a pause
-      new ModeDrill(this, new DrilledCluster(this)).handBack();
+      var drill = new ModeDrill(this, new DrilledCluster(this));
+      drill.handBack();
+      service
+          .model
+          .keys()
+          .config()
+          .value()
+          .filter(it -> Mode.of(it) == Mode.HANDED_BACK)
+          .ifPresent(it -> {
+            removePause(it);
+            drill.pass(EtcdSetup.LONG_TTL.toNanos() / 1000);
+          });
     }
+  }
+
+  /** As Patroni's {@code patronictl edit-config} does, which asks no agent. */
+  private void removePause(Map<String, Object> config) {
+    var resumed = new HashMap<>(config);
+    resumed.remove(Mode.PAUSE_KEY);
+    trace.note(hosts().getFirst().id, () -> "*** an operator removes the pause in etcd");
+    var _ =
+        service.model.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Configure(resumed))));
   }
 
   @Override

@@ -1,9 +1,12 @@
 package dev.matriarch.simulator.etcd;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.matriarch.simulator.Runs;
 import dev.matriarch.simulator.mark.CandidateMark;
 import dev.matriarch.simulator.mark.EtcdMark;
 import dev.matriarch.simulator.mark.Feature;
+import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mark.SlotMark;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +25,15 @@ class EtcdSimulationTest {
     var marks = Runs.withEtcd(LongStream.range(0, FIRST_SEEDS));
 
     Runs.assertExercised(marks, FIRST_SEEDS, Runs::withEtcd, Feature.withEtcd());
+  }
+
+  /** A resume in etcd after a hand-back, and a leader that dies as the cluster leaves etcd. */
+  @Test
+  void seedsThatOnceFailedPass() {
+    var marks = Runs.withEtcd(LongStream.of(430767347515855L, 430767347515053L));
+
+    assertThat(marks.count(Mark.HANDED_BACK)).isPositive();
+    assertThat(marks.count(EtcdMark.LEFT_THE_STORE)).isPositive();
   }
 
   @Test

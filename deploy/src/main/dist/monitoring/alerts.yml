@@ -24,6 +24,8 @@ groups:
           or (matriarch:condition{code="leader_not_ready"} and on (scope, member) matriarch:condition{code="commits_failing", severity="alarm"})
           or (matriarch:condition{code=~"not_replicating|rehearsal_failed|no_failover_candidate|pgbouncer_locked_out|virtual_ip_failing"} and on (scope)
             matriarch:condition{code=~"no_leader|leader_not_ready|commits_failing|primary_unreachable"})
+          or (matriarch:condition{code=~"not_replicating|rehearsal_failed"} and on (scope) matriarch:condition{code="commits_blocked"})
+          or (matriarch:condition{code="commits_blocked"} and on (scope) matriarch:condition{code="primary_unreachable"})
           or (matriarch:condition{code=~"quorum_at_risk|no_failover_candidate|second_site_missing", severity="warning"} and on (scope)
             matriarch:condition{code=~"member_unreachable|dcs_failing|not_replicating|rebuilding|rebuild_waiting|cannot_be_promoted|rehearsal_failed"})
       - alert: MatriarchFailover

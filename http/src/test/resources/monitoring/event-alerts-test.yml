@@ -264,3 +264,15 @@ tests:
         exp_samples:
           - {labels: '{alertname="MatriarchArchiveHole"}', value: 1}
           - {labels: '{alertname="MatriarchSlotLost"}', value: 1}
+  # Both standbys are locked out in strict mode.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_condition{scope="main", name="a", code="commits_blocked", severity="alarm", member="a"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="a", code="not_replicating", severity="warning", member="b"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="a", code="not_replicating", severity="warning", member="c"}', values: '_ _ 1x18'}
+      - {series: 'matriarch_condition{scope="main", name="a", code="no_failover_candidate", severity="warning"}', values: '_ _ 1x18'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 100s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="commits_blocked", member="a"}', value: 1}

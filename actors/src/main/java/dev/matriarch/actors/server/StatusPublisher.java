@@ -176,7 +176,7 @@ public final class StatusPublisher {
             Stream.of(
                     problems.all().stream(),
                     ofProcess.all().stream(),
-                    BlockedCommits.of(node).stream(),
+                    BlockedCommits.of(node, now).stream(),
                     EffectiveTags.of(agent, node.dynamic())
                         .problem()
                         .map(ConditionCode.CONFIGURATION_PROBLEM::of)

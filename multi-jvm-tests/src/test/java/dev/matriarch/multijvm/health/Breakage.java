@@ -13,11 +13,21 @@ record Breakage(String name, Optional<String> cause, Effect effect, Injection in
   enum Effect {
     /** Clients wait or are refused, but all health checks pass, so that no session is ended. */
     CONGESTION,
+    /** No member commits, and that is critical. All health checks pass, so that reads go on. */
+    COMMITS_WAIT,
     /** An open session on the primary survives. */
     PRIMARY_STAYS,
     /** Some member commits, if necessary after a restart or failover. */
     WRITES_RESUME,
-    OUTAGE
+    OUTAGE;
+
+    boolean keepsChecksPassing() {
+      return this == CONGESTION || this == COMMITS_WAIT;
+    }
+
+    boolean stopsCommits() {
+      return this == OUTAGE || this == COMMITS_WAIT;
+    }
   }
 
   interface Injection {

@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.health;
 
+import static dev.matriarch.multijvm.health.Breakage.Effect.COMMITS_WAIT;
 import static dev.matriarch.multijvm.health.Breakage.Effect.CONGESTION;
 import static dev.matriarch.multijvm.health.Breakage.Effect.OUTAGE;
 import static dev.matriarch.multijvm.health.Breakage.Effect.PRIMARY_STAYS;
@@ -52,13 +53,7 @@ final class Breakages {
               "primary-port-closed",
               "(primary|standby)_unreachable",
               WRITES_RESUME,
-              it -> {
-                it.drop(it.primary, "tcp dport 5432");
-                // Meanwhile no client uses the PgBouncer on the primary's host.
-                it.watched
-                    .cluster()
-                    .awaitPrimary(List.of(it.standby, it.bystander), Comparison.LIMIT);
-              }),
+              Breakages::closePrimaryPort),
           reported(
               "replay-paused",
               "not_replicating",
@@ -140,8 +135,8 @@ final class Breakages {
               it -> it.console(it.standby, "PAUSE", "RESUME")),
           reported(
               "replication-role-locked",
-              "not_replicating",
-              PRIMARY_STAYS,
+              "commits_blocked",
+              COMMITS_WAIT,
               it -> lockRole(it, "replicator")),
           reported(
               "standby-hba-edited",
@@ -192,19 +187,43 @@ final class Breakages {
               Breakages::disableDatabase),
           reported(
               "primary-port-closed-while-pooled",
+              "(primary|standby)_unreachable",
+              WRITES_RESUME,
+              it -> {
+                useLocalPooler(it);
+                closePrimaryPort(it);
+              }),
+          reported(
+              "primary-port-closed-without-strict-mode",
               "primary_unreachable",
               WRITES_RESUME,
               it -> {
-                var application =
-                    RowWriter.inTurn(
-                        List.of(it.watched.pooled(it.primary)), HealthTest.WRITER, it.log);
-                it.repairBy(application::close);
+                setStrictMode(it, "false");
+                it.repairBy(() -> setStrictMode(it, "after_first_standby"));
+                useLocalPooler(it);
                 it.drop(it.primary, "tcp dport 5432");
                 it.awaitClient(it.watched.direct(it.primary), Service.NOTHING);
                 it.judgeServerBy(it.primary, it.pooled(it.primary));
               }));
 
   private Breakages() {}
+
+  private static void closePrimaryPort(Scene scene) {
+    scene.drop(scene.primary, "tcp dport 5432");
+    scene.watched.cluster().awaitPrimary(List.of(scene.standby, scene.bystander), Comparison.LIMIT);
+  }
+
+  /** Such an application keeps a primary that no other host can reach, as long as it commits. */
+  private static void useLocalPooler(Scene scene) {
+    var application =
+        RowWriter.inTurn(
+            List.of(scene.watched.pooled(scene.primary)), HealthTest.WRITER, scene.log);
+    scene.repairBy(application::close);
+  }
+
+  private static void setStrictMode(Scene scene, String value) {
+    scene.bystander.operate("edit-config", "--force", "-s", "synchronous_mode_strict=" + value);
+  }
 
   private static void dropAgentDatabase(Scene scene) throws SQLException {
     scene.execute(scene.primary, "DROP DATABASE postgres WITH (FORCE)");
@@ -307,9 +326,16 @@ final class Breakages {
     scene.awaitClient(target, Service.NOTHING);
   }
 
+  /**
+   * The repair follows the hint of {@code commits_blocked}: no standby may be left to confirm it.
+   */
   private static void lockRole(Scene scene, String role) throws SQLException {
     scene.execute(scene.primary, "ALTER ROLE %s NOLOGIN".formatted(role));
-    scene.repairBy(() -> scene.execute(scene.primary, "ALTER ROLE %s LOGIN".formatted(role)));
+    scene.repairBy(() ->
+        scene.execute(
+            scene.primary,
+            "SET synchronous_commit = local",
+            "ALTER ROLE %s LOGIN".formatted(role)));
     scene.endSessions("usename = '%s'".formatted(role));
   }
 

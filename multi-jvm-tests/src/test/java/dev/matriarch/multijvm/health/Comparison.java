@@ -83,19 +83,18 @@ record Comparison(Scene scene, Prometheus prometheus, Commands commands) {
   private static List<String> disagreements(
       Observation seen, Optional<String> cause, Effect effect) {
     var wrong = new ArrayList<String>();
-    var isCongested = effect == Effect.CONGESTION;
     for (var member : seen.members()) {
-      if (!isCongested) {
+      if (!effect.keepsChecksPassing()) {
         member.wrongChecks(seen.commits()).forEach(wrong::add);
       }
-      if ((isCongested || cause.isEmpty()) && !member.isInRotation()) {
+      if ((effect.keepsChecksPassing() || cause.isEmpty()) && !member.isInRotation()) {
         wrong.add(member.name() + " fails a health check");
       }
       if (cause.isEmpty() && !member.servesFully()) {
         wrong.add(member.name() + " fails its clients");
       }
     }
-    if (!isCongested && seen.commits() == (effect == Effect.OUTAGE)) {
+    if (effect != Effect.CONGESTION && seen.commits() == effect.stopsCommits()) {
       wrong.add(seen.commits() ? "a member still commits" : "no member commits");
     }
     wrong.addAll(wrongReports(seen.reports(), cause, effect));
@@ -117,7 +116,7 @@ record Comparison(Scene scene, Prometheus prometheus, Commands commands) {
           && complaints.stream().anyMatch(it -> it.text().startsWith(Prometheus.FAILOVER))) {
         wrong.add("the loss of the leader has more than one alert");
       }
-      if (effect == Effect.OUTAGE && complaints.stream().noneMatch(Complaint::isCritical)) {
+      if (effect.stopsCommits() && complaints.stream().noneMatch(Complaint::isCritical)) {
         wrong.add(source + " does not treat the outage as critical");
       }
     });

@@ -81,6 +81,10 @@ class HealthTest {
         assertThatCode(() -> scene.log.write(session, "open session"))
             .as("a commit in a session from before the fault%n%s", seen)
             .doesNotThrowAnyException();
+      } else if (breakage.effect() == Effect.COMMITS_WAIT) {
+        assertThatCode(() -> session.ask("SELECT count(*) FROM trial"))
+            .as("a read in a session from before the fault%n%s", seen)
+            .doesNotThrowAnyException();
       }
       return seen;
     }

@@ -111,7 +111,12 @@ public final class DrivenNode {
         .synchronous(
             mode == SyncMode.OFF
                 ? SyncPolicy.ASYNCHRONOUS
-                : new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.GRACE_PERIOD))
+                : new SyncPolicy(
+                    mode,
+                    config.containsKey("synchronous_mode_strict"),
+                    1,
+                    OptionalLong.empty(),
+                    SyncPolicy.GRACE_PERIOD))
         .primaryStartTimeout(seconds.apply("primary_start_timeout"))
         .routing(
             new RoutingSettings(

@@ -93,11 +93,15 @@ public final class ReachRules {
     return obstacle(node, now).isPresent() && !isInUse(node, now);
   }
 
-  /** Applications may come through another network, or through a local PgBouncer. */
+  /**
+   * Applications may come through another network, or through a local PgBouncer. That does not help
+   * them if their commits wait for standbys that cannot connect.
+   */
   private static boolean isInUse(NodeState node, Duration now) {
     var usedAt = node.health().logins().usedAt();
     return node.health().reach().cutOffSince().filter(it -> usedAt.compareTo(it) > 0).isPresent()
-        && now.minus(usedAt).compareTo(IN_USE_FOR) < 0;
+        && now.minus(usedAt).compareTo(IN_USE_FOR) < 0
+        && !BlockedCommits.exist(node, now);
   }
 
   /** The verdict on a primary that commits. */

@@ -90,7 +90,7 @@ prerequisites_install() {
       faketime) prerequisites_on_path faketime || packages+=(faketime) ;;
       strace | curl | openssl | rpm | jq | ansible-lint) prerequisites_on_path "$name" || packages+=("$name") ;;
       wirefilter) { prerequisites_on_path wirefilter && prerequisites_on_path vde_switch; } || packages+=(vde-wirefilter vde-switch vdeplug) ;;
-      ansible) { prerequisites_on_path ansible-playbook && prerequisites_on_path ssh; } || packages+=(ansible-core openssh-client) ;;
+      ansible) { prerequisites_on_path ansible-community && prerequisites_on_path ssh; } || packages+=(ansible openssh-client) ;;
       maven) prerequisites_on_path mvn || packages+=(maven) ;;
       debootstrap) prerequisites_on_path debootstrap || packages+=(debootstrap) ;;
       passt) prerequisites_on_path pasta || packages+=(passt) ;;

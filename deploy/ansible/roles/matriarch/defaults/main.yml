@@ -17,6 +17,7 @@ matriarch_dsn_options: [--for, libpq]
 matriarch_name: "{{ inventory_hostname_short }}"
 matriarch_address: "{{ ansible_host | default(inventory_hostname) }}"
 matriarch_witness: false
+matriarch_state: present
 
 matriarch_config: {}
 matriarch_timeout: 1800

@@ -1,9 +1,9 @@
 ---
-# Runs matriarch with matriarch_arguments in a directory with the files matriarch_inputs, and moves what it writes to the controller.
+# Runs matriarch with matriarch_arguments on the directory matriarch_output, with the files matriarch_inputs.
+# Moves what it writes to the controller.
 - name: Generate the members' folders
   vars:
-    matriarch_output: "{{ matriarch_temporary.path }}/cluster"
-    matriarch_key: "{{ matriarch_temporary.path }}/backup-key.conf"
+    matriarch_key: "{{ matriarch_staging }}/backup-key.conf"
   block:
     - name: Create the cluster's directory on the controller
       ansible.builtin.file:
@@ -15,17 +15,19 @@
         ansible_become: false
 
     - name: Create a private directory in memory
-      ansible.builtin.tempfile:
-        path: /run
-        prefix: matriarch-ansible.
+      ansible.builtin.file:
+        path: "{{ matriarch_staging }}"
         state: directory
-      register: matriarch_temporary
+        mode: "0700"
 
+    # Ansible's own temporary copy would otherwise be on a disk.
     - name: Copy the CA
       ansible.builtin.copy:
         src: "{{ matriarch_directory }}/{{ item }}"
-        dest: "{{ matriarch_output }}/"
+        dest: "{{ [matriarch_output, item] | path_join | dirname }}/"
         mode: "0600"
+      vars:
+        ansible_remote_tmp: /dev/shm
       diff: false
       loop: "{{ matriarch_inputs }}"
 
@@ -41,9 +43,7 @@
 
     - name: Write the folders
       ansible.builtin.command:
-        argv: >-
-          {{ ['matriarch'] + matriarch_arguments + ['--dir', matriarch_output]
-          + (['--backup-key-file', matriarch_key] if matriarch_needs_key | bool else []) }}
+        argv: "{{ ['matriarch'] + matriarch_arguments + (['--backup-key-file', matriarch_key] if matriarch_needs_key | bool else []) }}"
       changed_when: true
 
     - name: List the new files
@@ -59,7 +59,8 @@
         dest: "{{ matriarch_directory }}/{{ item }}"
         flat: true
       vars:
-        matriarch_files: "{{ matriarch_written.files | map(attribute='path') | map('relpath', matriarch_output) | difference(matriarch_inputs) }}"
+        matriarch_files: >-
+          {{ matriarch_written.files | map(attribute='path') | map('relpath', matriarch_output) | difference(matriarch_inputs | select('match', 'ca[.]') | list) }}
         matriarch_marks: "{{ matriarch_files | select('search', '/matriarch.yml$') | list + matriarch_files | intersect(['ca.key']) }}"
       loop: "{{ matriarch_files | difference(matriarch_marks) + matriarch_marks }}"
       no_log: true
@@ -75,6 +76,5 @@
   always:
     - name: Remove the keys and passwords from the host
       ansible.builtin.file:
-        path: "{{ matriarch_temporary.path }}"
+        path: "{{ matriarch_staging }}"
         state: absent
-      when: matriarch_temporary.path is defined

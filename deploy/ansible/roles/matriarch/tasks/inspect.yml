@@ -1,28 +1,17 @@
 ---
-- name: Check the package file
-  ansible.builtin.assert:
-    that: matriarch_package is match('.+[.](deb|rpm)$')
-    fail_msg: Set matriarch_package to the path of Matriarch's .deb or .rpm file on the controller.
-    quiet: true
+- name: Look for an installed member, its PgBouncer, and keys that an interrupted run has left
+  ansible.builtin.command:
+    argv: [ls, -d, /etc/matriarch/matriarch.yml, /var/lib/matriarch/pgbouncer.ini, "{{ matriarch_staging }}"]
+  register: matriarch_paths
+  check_mode: false
+  changed_when: false
+  failed_when: matriarch_paths.rc not in [0, 2]
 
-- name: Look for an installed member
-  ansible.builtin.stat:
-    path: /etc/matriarch/matriarch.yml
-    get_checksum: false
-  register: matriarch_file
-
-- name: Look for the agent's file for PgBouncer
-  ansible.builtin.stat:
-    path: /var/lib/matriarch/pgbouncer.ini
-    get_checksum: false
-  register: matriarch_pgbouncer_file
-
-# With only some of the hosts, an existing cluster could go unnoticed.
-- name: Check that the play has all hosts of the cluster
-  ansible.builtin.assert:
-    that: ansible_play_batch | sort == groups[matriarch_group] | default([]) | sort
-    fail_msg: The play must reach exactly the hosts of the group "{{ matriarch_group }}". Use neither --limit nor serial.
-    quiet: true
+- name: Remove the keys that an interrupted run has left
+  ansible.builtin.file:
+    path: "{{ matriarch_staging }}"
+    state: absent
+  when: matriarch_staging in matriarch_paths.stdout_lines
 
 - name: Describe the member
   ansible.builtin.set_fact:
@@ -31,5 +20,5 @@
       name: "{{ matriarch_name }}"
       witness: "{{ matriarch_witness | bool }}"
       arguments: "{{ (['--witness'] if matriarch_witness | bool else []) + [matriarch_name ~ '=' ~ matriarch_address] }}"
-      installed: "{{ matriarch_file.stat.exists }}"
-      pooled: "{{ matriarch_pgbouncer_file.stat.exists }}"
+      installed: "{{ '/etc/matriarch/matriarch.yml' in matriarch_paths.stdout_lines }}"
+      pooled: "{{ '/var/lib/matriarch/pgbouncer.ini' in matriarch_paths.stdout_lines }}"

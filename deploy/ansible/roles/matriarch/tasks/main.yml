@@ -1,13 +1,7 @@
 ---
-- name: Set up the cluster, and stop at the first failure on any host
-  any_errors_fatal: true
-  block:
-    - name: Inspect the hosts
-      ansible.builtin.import_tasks: inspect.yml
+# site.yml runs the two parts in separate plays, and updates HAProxy between them.
+- name: Start a member on each host
+  ansible.builtin.import_tasks: members.yml
 
-    - name: Install the packages
-      ansible.builtin.import_tasks: packages.yml
-
-    - name: Set up the members
-      ansible.builtin.include_tasks: cluster.yml
-      when: not ansible_check_mode
+- name: Bring the running cluster to the declared state
+  ansible.builtin.import_tasks: running.yml

@@ -16,6 +16,7 @@
 - name: Install PostgreSQL
   ansible.builtin.package:
     name: "{{ matriarch_postgresql_packages }}"
+  register: matriarch_server
   when: matriarch_postgresql_packages | length > 0 and not matriarch_member.witness
 
 - name: Install PgBouncer on a new member of a cluster that uses it
@@ -26,6 +27,12 @@
     - >-
       (matriarch_installed | selectattr('pooled') if matriarch_installed | length > 0
       else matriarch_option_names | intersect(['--pool', '--pgbouncer'])) | list | length > 0
+
+- name: Plan the installation of Matriarch
+  ansible.builtin.debug:
+    msg: The next run installs {{ matriarch_package | basename }}, and restarts an agent that has another version.
+  changed_when: true
+  when: ansible_check_mode and matriarch_copied is changed
 
 - name: Install Matriarch
   when: not (ansible_check_mode and matriarch_copied is changed)

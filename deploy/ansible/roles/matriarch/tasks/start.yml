@@ -1,22 +1,20 @@
 ---
 - name: Install the member's folder
   ansible.builtin.include_tasks: install.yml
-  when: not matriarch_member.installed and (matriarch_folder ~ '/matriarch.yml') is exists
+  when: not matriarch_member.installed and (matriarch_folder ~ '/matriarch.yml') is exists and not ansible_check_mode
 
 # any_errors_fatal misses a failure in a block with "always".
 - name: Check that no host has failed
-  ansible.builtin.assert:
-    that: ansible_play_hosts | length == matriarch_members | length
-    fail_msg: Another host has failed. Correct its error, and run the playbook again.
-    quiet: true
+  ansible.builtin.fail:
+    msg: Another host has failed. Correct its error, and run the playbook again.
+  when: matriarch_present | difference(ansible_play_hosts) | length > 0
 
 - name: Check that the hosts belong to this cluster
-  ansible.builtin.assert:
-    that: matriarch_installed | length > 0
-    fail_msg: >-
+  ansible.builtin.fail:
+    msg: >-
       {{ matriarch_directory }} belongs to a cluster that is installed on none of these hosts.
       Check the inventory. To create a new, empty cluster, move that directory away.
-    quiet: true
+  when: matriarch_installed | length == 0
 
 - name: Start the member
   when: matriarch_member.installed
@@ -46,3 +44,4 @@
         | selectattr('State', 'in', ['running', 'streaming', 'in archive recovery']) | list | length > 0)
       retries: "{{ matriarch_timeout | int // 5 }}"
       delay: 5
+      when: not ansible_check_mode

@@ -3,23 +3,47 @@
   ansible.builtin.command:
     argv: [matriarch, version, "{{ matriarch_cluster }}"]
   register: matriarch_versions
+  check_mode: false
   changed_when: false
 
-# Restarting the service would also stop PostgreSQL.
-- name: Restart the agents that run another version
-  ansible.builtin.command:
-    argv: "{{ ['matriarch', 'restart-agent', '--force'] + matriarch_outdated }}"
+- name: Upgrade the agents
+  when: matriarch_outdated | length > 0
   vars:
     matriarch_outdated: >-
       {{ matriarch_versions.stdout | regex_findall('(?m)^(.+): agent ([^,]+),')
       | rejectattr('1', 'eq', matriarch_versions.stdout.split()[1]) | map('first') | list }}
-  when: matriarch_outdated | length > 0
-  changed_when: true
+  block:
+    # Restarting the service would also stop PostgreSQL.
+    - name: Restart the agents that run another version
+      ansible.builtin.command:
+        argv: "{{ ['matriarch', 'restart-agent', '--force'] + matriarch_outdated }}"
+      changed_when: true
 
-- name: Apply the dynamic configuration
+    - name: Plan the restart
+      ansible.builtin.debug:
+        msg: The next run restarts the agents of {{ matriarch_outdated | join(', ') }}.
+      changed_when: true
+      when: ansible_check_mode
+
+# Without --force, the command prints the difference, and fails at its question. The settings can hold passwords.
+- name: Run matriarch edit-config
   ansible.builtin.command:
-    cmd: matriarch edit-config --force --apply -
+    argv: "{{ ['matriarch', 'edit-config', '--apply', '-'] + ([] if ansible_check_mode else ['--force']) }}"
     stdin: "{{ matriarch_config | to_json }}"
   register: matriarch_edited
-  changed_when: "'Configuration changed' in matriarch_edited.stdout_lines"
+  check_mode: false
+  changed_when: false
+  failed_when: false
+  no_log: true
   when: matriarch_config | length > 0
+
+- name: Apply the dynamic configuration
+  ansible.builtin.debug:
+    msg: >-
+      {{ (matriarch_edited.stdout_lines | select('match', '[-+]|warning') | list + ([] if matriarch_asked else matriarch_edited.stderr_lines))
+      | map('regex_replace', '(?i)((?:pass|pwd|secret|token|key|credential)\w*\s*[=:]|://).*', '\1 [hidden]') | list }}
+  vars:
+    matriarch_asked: "{{ 'Apply these changes?' in matriarch_edited.stdout }}"
+  changed_when: matriarch_edited.rc == 0 or matriarch_asked
+  failed_when: matriarch_edited.rc != 0 and not matriarch_asked
+  when: matriarch_config | length > 0 and 'Not changed' not in matriarch_edited.stdout_lines

@@ -1,5 +1,10 @@
 ---
-matriarch_members: "{{ groups[matriarch_group] | map('extract', hostvars, 'matriarch_member') | list }}"
+# The inventory names of the hosts that are not absent, and of those that are.
+matriarch_present: "{{ groups[matriarch_group] | reject('in', matriarch_absent) | list }}"
+matriarch_absent: >-
+  {{ groups[matriarch_group] | zip(groups[matriarch_group] | map('extract', hostvars, 'matriarch_state') | map('default', 'present'))
+  | selectattr('1', 'eq', 'absent') | map('first') | list }}
+matriarch_members: "{{ matriarch_present | map('extract', hostvars, 'matriarch_member') | list }}"
 matriarch_installed: "{{ matriarch_members | selectattr('installed') | list }}"
 matriarch_uninstalled: "{{ matriarch_members | rejectattr('installed') | list }}"
 # The host that runs the commands for the whole cluster.
@@ -7,8 +12,13 @@ matriarch_command_host: "{{ ((matriarch_installed + matriarch_members) | rejecta
 matriarch_option_names: "{{ matriarch_init_options | map('string') | map('regex_replace', '=.*', '') | list }}"
 # In memory, because it holds keys and passwords for a moment.
 matriarch_staging: /run/matriarch-ansible
+matriarch_output: "{{ matriarch_staging }}/cluster"
 matriarch_package_copy: "/var/cache/matriarch-ansible/matriarch{{ matriarch_package | splitext | last }}"
 matriarch_folder: "{{ matriarch_directory }}/{{ matriarch_member.name }}"
-# The member that prints the files for the application hosts.
-matriarch_source_host: "{{ groups[matriarch_group] | first }}"
+# A monthly run has two chances before the agents warn.
+matriarch_renewal_days: 90
+# The member that prints the files for the application hosts. A run that is limited to them knows nothing of the members.
+matriarch_source_host: >-
+  {{ (matriarch_present | map('extract', hostvars, 'matriarch_member') | select('defined') | selectattr('installed') | map(attribute='host') | list
+  + matriarch_present) | first }}
 matriarch_haproxy_mark: "# Written by Ansible for the Matriarch cluster {{ hostvars[matriarch_source_host].matriarch_cluster | default(matriarch_cluster) }}."

@@ -67,6 +67,11 @@ public final class InstallCommand implements Callable<Integer> {
   @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
+  @Option(
+      names = "--dry-run",
+      description = "Without FOLDER: list the changes to this host, and make none.")
+  private boolean dryRun;
+
   private final HostPlan plan = new HostPlan(Path.of("/"));
 
   @Override
@@ -77,13 +82,18 @@ public final class InstallCommand implements Callable<Integer> {
           "--certificates and --to require FOLDER, and set up no services. Run \"matriarch"
               + " install\" separately for those.");
     }
+    if (dryRun && (folder.isPresent() || start || keys.isGiven() || backupKey.isGiven())) {
+      throw new CliFailure("--dry-run cannot be used with FOLDER, --start or a key.");
+    }
     var target = new MemberFolder(to.orElse(ETC).toAbsolutePath().normalize());
     if (Files.exists(target.path()) && !Files.isWritable(target.path())) {
       throw new CliFailure("could not write to %s. Run this as root.".formatted(target.path()));
     }
     var installation = new Installation(target, to.isEmpty(), plan, force, spec);
     var member = new MemberInstall(installation, start, keys, backupKey, this::askCluster);
-    if (folder.isEmpty()) {
+    if (dryRun) {
+      member.previewHost();
+    } else if (folder.isEmpty()) {
       member.updateHost();
     } else if (onlyCertificates) {
       new CertificateInstall(installation).run(source());

@@ -30,9 +30,13 @@ record Installation(
     return HostPlan.ask("systemctl", "is-active", unit).isPresent();
   }
 
-  void confirm() {
+  void describe() {
     list("Changes to this host:", plan.changes());
     plan.warnings().forEach(it -> spec.commandLine().getErr().println("warning: " + it));
+  }
+
+  void confirm() {
+    describe();
     if (!(plan.changes().isEmpty() && plan.warnings().isEmpty())
         && !force
         && !new Prompt(spec.commandLine().getOut()).confirm("Continue?")) {

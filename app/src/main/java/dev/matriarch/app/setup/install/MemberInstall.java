@@ -172,14 +172,8 @@ public final class MemberInstall {
 
   /** Sets up the host again for the member that is installed. */
   void updateHost() {
-    if (Files.notExists(target.file(CONFIGURATION))) {
-      throw new CliFailure(
-          "no member is installed in %s. Specify its folder: matriarch install FOLDER"
-              .formatted(target.path()));
-    }
-    var settings = settings(PrivateFiles.read(target.file(CONFIGURATION)), target);
     var texts = new LinkedHashMap<Path, String>();
-    planHost(settings, Optional.empty(), texts, false);
+    var settings = planInstalledHost(texts);
     installation.confirm();
     installation.write(texts);
     changeFiles();
@@ -187,6 +181,25 @@ public final class MemberInstall {
     if (plan.obstacles().isEmpty()) {
       installation.say("The host of %s is up to date.".formatted(settings.name()));
     }
+  }
+
+  /** Lists what {@link #updateHost} would change. */
+  void previewHost() {
+    var _ = planInstalledHost(new LinkedHashMap<>());
+    installation.describe();
+    installation.list("After the repairs:", plan.repairs());
+    installation.say("Nothing was changed.");
+  }
+
+  private AgentSettings planInstalledHost(Map<Path, String> texts) {
+    if (Files.notExists(target.file(CONFIGURATION))) {
+      throw new CliFailure(
+          "no member is installed in %s. Specify its folder: matriarch install FOLDER"
+              .formatted(target.path()));
+    }
+    var settings = settings(PrivateFiles.read(target.file(CONFIGURATION)), target);
+    planHost(settings, Optional.empty(), texts, false);
+    return settings;
   }
 
   /**

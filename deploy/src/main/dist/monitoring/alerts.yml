@@ -9,10 +9,20 @@ groups:
         expr: >-
           label_replace(max by (scope, code, member, severity) (matriarch_condition{severity!="note"}
           unless on (scope, name) (patroni_cluster_unlocked == 1 and on (scope) patroni_cluster_unlocked == 0)), "name", "$1", "member", "(.*)")
+      - record: matriarch:older_failover
+        # The first 2 minutes after a failover to an agent of version 0.6.0, which does not report its age.
+        expr: >-
+          max by (scope, from, to, reason) (label_replace(
+            (matriarch_failover_info{from!="", kind="fail-over"}
+              or matriarch_failover_info{from!="", cause=~".*: .*", cause!~".*: (an operator asked for it|the agent is stopping).*"})
+            and on (scope, name) matriarch_failovers_total > min_over_time(matriarch_failovers_total[2m])
+            and on (scope, name) matriarch_failover_phase_ms{phase="promoted"}
+            unless on (scope, name) matriarch_failover_age_seconds
+            unless on (scope, from, to) label_replace(matriarch_failover_info, "from", "$1", "to", "(.*)"), "reason", "$1", "cause", "(.*)"))
       - record: matriarch:lost_leader
         # A failover whose old leader has been unreachable ever since.
         expr: >-
-          max by (scope, from, to, timeline, reason) (matriarch_failover_age_seconds < 60 or matriarch:lost_leader)
+          max by (scope, from, to, timeline, reason) (matriarch_failover_age_seconds < 60 or matriarch:older_failover or matriarch:lost_leader)
           and on (scope, from) label_replace(matriarch:condition{code="member_unreachable"}, "from", "$1", "member", "(.*)")
       - record: matriarch:consequence
         # The conditions that follow from another one, whose alert names them. An alarm follows only from another alarm.
@@ -29,7 +39,9 @@ groups:
           or (matriarch:condition{code=~"quorum_at_risk|no_failover_candidate|second_site_missing", severity="warning"} and on (scope)
             matriarch:condition{code=~"member_unreachable|dcs_failing|not_replicating|rebuilding|rebuild_waiting|cannot_be_promoted|rehearsal_failed"})
       - alert: MatriarchFailover
-        expr: max by (scope, from, to, timeline, reason) (last_over_time(matriarch_failover_age_seconds[1m]) < 600 or matriarch:lost_leader)
+        expr: >-
+          max by (scope, from, to, timeline, reason) (
+            last_over_time(matriarch_failover_age_seconds[1m]) < 600 or last_over_time(matriarch:older_failover[8m]) or matriarch:lost_leader)
         labels: {severity: warning}
         annotations:
           summary: >-
@@ -91,7 +103,7 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: slot {{ $labels.slot }} is lost, and its consumer must be reinitialized"
           manual: production/replication-slots.md#a-lost-slot
-      - alert: MatriarchCondition
+      - record: matriarch:due
         # What another alert covers does not begin to fire. If it fires already it goes on, because it has not been resolved.
         expr: >-
           max by (scope, code, member, severity) (matriarch:condition) unless on (scope, code, member) (
@@ -99,13 +111,29 @@ groups:
               or (matriarch:condition{code="member_unreachable"} and on (scope, member) label_replace(matriarch:lost_leader, "member", "$1", "from", "(.*)"))
               or (matriarch:condition{code="backup_problem"} and on (scope) ALERTS{alertname="MatriarchArchiveHole"})
               or (matriarch:condition{code="slot_lost"} and on (scope) ALERTS{alertname="MatriarchSlotLost"}))
-            unless on (scope, code, member) ALERTS{alertname="MatriarchCondition", alertstate="firing"})
+            unless on (scope, code, member) (ALERTS{alertname="MatriarchCondition", alertstate="firing"}
+              or (matriarch:shared and on (scope, code) ALERTS{alertname="MatriarchCondition", alertstate="firing", member=""})))
+      - record: matriarch:joining
+        # No member joins an alert that has been sent, because nobody would be told.
+        expr: >-
+          (matriarch:due{member!=""} unless matriarch:due offset 15s
+            unless on (scope, code) ALERTS{alertname="MatriarchCondition", alertstate="firing", member=""})
+          or (matriarch:due and matriarch:shared)
+      - record: matriarch:shared
+        # A condition that begins on several members at once has one alert, without the label "member".
+        expr: >-
+          matriarch:joining and on (scope, code) (count by (scope, code) (matriarch:joining) > 1
+            or ALERTS{alertname="MatriarchCondition", alertstate="firing", member=""})
+      - alert: MatriarchCondition
+        expr: (matriarch:due unless matriarch:shared) or max by (scope, code, severity) (matriarch:shared)
         for: 15s
         labels:
           severity: '{{ if eq $labels.severity "alarm" }}critical{{ else }}warning{{ end }}'
         annotations:
           summary: >-
-            {{ $labels.scope }}: {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}
+            {{ $labels.scope }}: {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ else }}
+            {{- range $i, $it := printf "matriarch:shared{scope=%q,code=%q}" $labels.scope $labels.code | query | sortByLabel "member" }}
+            {{- if $i }},{{ else }} on{{ end }} {{ $it.Labels.member }}{{ end }}{{ end }}
             {{- range printf "max by (code) (matriarch:consequence{scope=%q,code!=%q})" $labels.scope $labels.code | query | sortByLabel "code" }}; {{ .Labels.code }}{{ end }};
             run matriarch list for details
           manual: reference/conditions.md#codes

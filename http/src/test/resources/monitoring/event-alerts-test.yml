@@ -276,3 +276,87 @@ tests:
         eval_time: 100s
         exp_samples:
           - {labels: '{alertname="MatriarchCondition", code="commits_blocked", member="a"}', value: 1}
+  # Two members fail together, and a third later. Then one of the two recovers.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_condition{scope="main", name="a", code="dcs_failing", severity="warning", member="a"}', values: '_ _ 1x14 stale'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="dcs_failing", severity="warning", member="b"}', values: '_ _ _ 1x27'}
+      - {series: 'matriarch_condition{scope="main", name="c", code="dcs_failing", severity="warning", member="c"}', values: '_x10 1x20'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 60s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="dcs_failing"}', value: 1}
+      - expr: *fired
+        eval_time: 150s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="dcs_failing"}', value: 1}
+          - {labels: '{alertname="MatriarchCondition", code="dcs_failing", member="c"}', value: 1}
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 150s
+        exp_samples: [{labels: '{}', value: 2}]
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: MatriarchCondition
+        exp_alerts:
+          - exp_labels: {scope: main, code: dcs_failing, severity: warning}
+            exp_annotations: {summary: 'main: dcs_failing on a, b; run matriarch list for details', manual: 'reference/conditions.md#codes'}
+  # The same fault of a second member has an alert of its own, and one that flaps does not hold back the first.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_condition{scope="main", name="a", code="disk_full", severity="warning", member="a"}', values: '_ _ 1x28'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="disk_full", severity="warning", member="b"}', values: '_x10 1x20'}
+      - {series: 'matriarch_condition{scope="main", name="a", code="overloaded", severity="warning", member="a"}', values: '_ _ 1x28'}
+      - {series: 'matriarch_condition{scope="main", name="b", code="overloaded", severity="warning", member="b"}', values: '_ _ _ 1 1 stale 1 1 stale 1 1 stale 1 1 stale'}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 65s
+        exp_samples:
+          - {labels: '{alertname="MatriarchCondition", code="disk_full", member="a"}', value: 1}
+          - {labels: '{alertname="MatriarchCondition", code="disk_full", member="b"}', value: 1}
+          - {labels: '{alertname="MatriarchCondition", code="overloaded", member="a"}', value: 1}
+  # An agent of version 0.6.0 wins, except in "newer". In "resumed" it won long ago, and Prometheus reaches it again.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_failover_info{scope="lost", name="b", kind="fail-over", from="a", to="b", cause="the leader is lost"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failover_phase_ms{scope="lost", name="b", phase="promoted"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failovers_total{scope="lost", name="b"}', values: '0 0 1x150'}
+      - {series: 'matriarch_condition{scope="lost", name="b", code="member_unreachable", severity="warning", member="a"}', values: '_ _ 1x40 stale'}
+      - {series: 'matriarch_failover_info{scope="crashed", name="b", kind="hand-over", from="a", to="b", cause="the leader handed over: PostgreSQL crashed"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failover_phase_ms{scope="crashed", name="b", phase="promoted"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failovers_total{scope="crashed", name="b"}', values: '0 0 1x150'}
+      - {series: 'matriarch_failover_info{scope="planned", name="b", kind="hand-over", from="a", to="b", cause="the leader handed over: an operator asked for it"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failover_phase_ms{scope="planned", name="b", phase="promoted"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failovers_total{scope="planned", name="b"}', values: '0 0 1x150'}
+      - {series: 'matriarch_failover_info{scope="reelected", name="b", kind="fail-over", from="b", to="b", cause="the leader is lost"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failover_phase_ms{scope="reelected", name="b", phase="promoted"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failovers_total{scope="reelected", name="b"}', values: '0 0 1x150'}
+      - {series: 'matriarch_failover_info{scope="resumed", name="b", kind="fail-over", from="a", to="b", cause="the leader is lost"}', values: '_x6 1x146'}
+      - {series: 'matriarch_failover_phase_ms{scope="resumed", name="b", phase="promoted"}', values: '_x6 1x146'}
+      - {series: 'matriarch_failovers_total{scope="resumed", name="b"}', values: '_x6 1x146'}
+      - {series: 'matriarch_failover_info{scope="newer", name="b", kind="fail-over", from="a", to="b", cause="the leader is lost"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failover_phase_ms{scope="newer", name="b", phase="promoted"}', values: '_ _ 1x150'}
+      - {series: 'matriarch_failovers_total{scope="newer", name="b"}', values: '0 0 1x150'}
+      - {series: 'matriarch_failover_age_seconds{scope="newer", name="b", from="a", to="b", timeline="2", reason="the leader was lost"}', values: '_ _ 0+5x150'}
+    promql_expr_test:
+      - expr: group by (alertname, scope, reason) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="MatriarchFailover", scope="lost", reason="the leader is lost"}', value: 1}
+          - {labels: '{alertname="MatriarchFailover", scope="crashed", reason="the leader handed over: PostgreSQL crashed"}', value: 1}
+          - {labels: '{alertname="MatriarchFailover", scope="newer", reason="the leader was lost"}', value: 1}
+      - expr: count(ALERTS)
+        eval_time: 9m
+        exp_samples: [{labels: '{}', value: 3}]
+      - {expr: count(ALERTS), eval_time: 12m, exp_samples: []}
+  # Patroni wins, which two agents have seen.
+  - interval: 5s
+    input_series:
+      - {series: 'matriarch_failover_age_seconds{scope="main", name="c", from="a", to="b", reason="Patroni took over"}', values: '_ _ 0+5x18'}
+      - {series: 'matriarch_failover_age_seconds{scope="main", name="d", from="a", to="b", reason="Patroni took over"}', values: '_ _ _ 0+5x17'}
+    alert_rule_test:
+      - eval_time: 30s
+        alertname: MatriarchFailover
+        exp_alerts:
+          - exp_labels: {scope: main, from: a, to: b, reason: Patroni took over, severity: warning}
+            exp_annotations: {summary: 'main: failover from a to b: Patroni took over', manual: 'operation/troubleshooting.md#why-did-it-fail-over'}

@@ -31,6 +31,7 @@ import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.protocol.status.etcd.EtcdReport;
 import dev.matriarch.protocol.status.etcd.EtcdSpace;
+import dev.matriarch.protocol.status.etcd.PatroniFailover;
 import dev.matriarch.protocol.status.failover.Failover;
 import dev.matriarch.protocol.status.failover.FailoverLog;
 import dev.matriarch.protocol.status.failover.FailoverPhase;
@@ -546,6 +547,14 @@ public final class Views {
   /** This primary is about to stop on request. */
   public Views draining() {
     return detail(detail.with(detail.service(), detail.primary(), true, 0));
+  }
+
+  public Views sawPatroniWin(PatroniFailover failover) {
+    store =
+        Optional.of(
+            new EtcdReport(
+                Optional.empty(), Optional.empty(), EtcdSpace.UNKNOWN, Optional.of(failover)));
+    return this;
   }
 
   /** The cluster uses etcd, which answers. */

@@ -119,6 +119,7 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
   private EtcdMachine machine;
   private EtcdMachineState state = EtcdMachineState.started();
   private final FailoverWatch failovers = new FailoverWatch();
+  private final PatroniFailoverWatch patroniFailovers = new PatroniFailoverWatch();
   private final EtcdFailures failures = new EtcdFailures();
   private Optional<ElectionView> shown = Optional.empty();
   private EtcdSpace space = EtcdSpace.UNKNOWN;
@@ -285,7 +286,10 @@ public final class EtcdElection extends AbstractBehavior<EtcdElection.Command> {
       with.exit().tell(new EtcdMigration.EtcdState(state));
     }
     var view = machine.electionView(state, now());
-    with.node().report().set(Optional.of(new EtcdReport(failures.current(), waiting(), space)));
+    var byPatroni = state.memory().flatMap(it -> patroniFailovers.look(it.keys(), it.readAt()));
+    with.node()
+        .report()
+        .set(Optional.of(new EtcdReport(failures.current(), waiting(), space, byPatroni)));
     failovers
         .look(state, view.lease(), now())
         .map(EtcdMigration.EtcdWon::new)

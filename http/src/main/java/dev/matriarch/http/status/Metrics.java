@@ -17,6 +17,8 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.backup.BackupReport;
 import dev.matriarch.protocol.status.backup.RestoreTestReport;
+import dev.matriarch.protocol.status.etcd.EtcdReport;
+import dev.matriarch.protocol.status.etcd.PatroniFailover;
 import dev.matriarch.protocol.status.failover.Failover;
 import dev.matriarch.protocol.status.failover.FailoverLog;
 import dev.matriarch.protocol.status.failover.FailoverPhase;
@@ -74,6 +76,7 @@ final class Metrics {
     metrics.addTopology();
     metrics.addForecast();
     metrics.addFailovers();
+    snapshot.ifPresent(metrics::addFailoverAges);
     snapshot.map(NodeSnapshot::view).ifPresent(metrics::addSlots);
     snapshot.map(NodeSnapshot::view).ifPresent(metrics::addBackups);
     metrics.addCertificates(certificates);
@@ -350,16 +353,33 @@ final class Metrics {
                 "matriarch_failover_phase_ms",
                 Map.of("phase", phase.text()),
                 Long.toString(took.toMillis())));
-    log.last().reversed().stream()
+  }
+
+  /** The labels are the text of an alert. All agents give a failover to Patroni the same ones. */
+  private void addFailoverAges(NodeSnapshot known) {
+    var name = "matriarch_failover_age_seconds";
+    var times = new LinkedHashMap<Map<String, String>, Duration>();
+    known.view().failovers().last().reversed().stream()
         .filter(it -> !it.isPlanned() && it.phases().containsKey(FailoverPhase.PROMOTED))
         .filter(it -> !it.from().equals(Optional.of(it.to())))
         .findFirst()
-        .ifPresent(this::addAge);
+        .ifPresent(it -> times.put(alertLabels(it), it.reachedAt()));
+    known
+        .view()
+        .store()
+        .flatMap(EtcdReport::patroniFailover)
+        .ifPresent(it -> times.put(alertLabels(it), it.at()));
+    if (!times.isEmpty()) {
+      text.head(
+          name,
+          "Time since the last unplanned change of the leader to this member or to Patroni",
+          "gauge");
+    }
+    times.forEach((labels, at) ->
+        text.sample(name, labels, Long.toString(Math.max(0, known.now().minus(at).toSeconds()))));
   }
 
-  /** The labels are the text of an alert. */
-  private void addAge(Failover it) {
-    var name = "matriarch_failover_age_seconds";
+  private static Map<String, String> alertLabels(Failover it) {
     var labels = new LinkedHashMap<String, String>();
     labels.put("from", it.from().map(NodeId::value).orElse("unknown"));
     labels.put("to", it.to().value());
@@ -367,9 +387,12 @@ final class Metrics {
     labels.put(
         "reason",
         DisplayText.cause(it.causeInBrief()) + it.evidence().map(" (%s)"::formatted).orElse(""));
-    var age = snapshot.orElseThrow().now().minus(it.reachedAt());
-    text.head(name, "Time since the last unplanned change of the leader to this member", "gauge");
-    text.sample(name, labels, Long.toString(Math.max(0, age.toSeconds())));
+    return labels;
+  }
+
+  private static Map<String, String> alertLabels(PatroniFailover it) {
+    return new TreeMap<>(
+        Map.of("from", it.from().value(), "to", it.to().value(), "reason", "Patroni took over"));
   }
 
   /** Each member reports for its own disk; only the leader judges the slots. */

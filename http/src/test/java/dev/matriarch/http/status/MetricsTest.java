@@ -8,6 +8,7 @@ import dev.matriarch.http.exchange.Json;
 import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.etcd.PatroniFailover;
 import dev.matriarch.protocol.status.failover.Failover;
 import dev.matriarch.protocol.status.failover.FailoverPhase;
 import dev.matriarch.protocol.status.failover.Rehearsal;
@@ -136,6 +137,19 @@ class MetricsTest {
     assertThat(pageAfter(Views.won(5)))
         .contains("reason=\"the leader stepped down: no commit has succeeded for 10 s\"}");
     assertThat(pageAfter(planned, reelected)).doesNotContain("matriarch_failover_age_seconds");
+  }
+
+  @Test
+  void aFailoverToPatroniHasAnAgeBesideThatOfThisMembersOwn() {
+    var now = Views.leader().picture().orElseThrow().now();
+    var seen = new PatroniFailover(Views.DB2, Views.DB1, now.minusSeconds(3));
+    var views = Views.leader().failovers(Views.log(Views.won(5))).sawPatroniWin(seen);
+
+    assertThat(Metrics.page(Views.IDENTITY, views.picture()))
+        .containsOnlyOnce("# TYPE matriarch_failover_age_seconds")
+        .contains(
+            "reason=\"the leader stepped down",
+            "from=\"db2\",reason=\"Patroni took over\",to=\"db1\"} 3\n");
   }
 
   private static String pageAfter(Failover... won) {

@@ -50,6 +50,14 @@ class MixedFailoverTest {
       awaitSynchronous(second, third);
       cluster.startOurs(first);
       lose(second, third);
+      cluster.await(
+          "the report of the failover to Patroni",
+          () ->
+              first
+                  .rest()
+                  .get("/metrics")
+                  .body()
+                  .contains("from=\"%s\",reason=\"Patroni took over\"".formatted(second.name())));
       cluster.startPatroni(second);
       awaitSynchronous(third, first);
       cluster.switchOver(third, first);

@@ -323,8 +323,8 @@ public record ClusterBootstrap(PostgresHost host) {
           case Recovery.Configured(var configured) -> {
             var all = new TreeMap<>(configured);
             var usual =
-                host.files()
-                    .parameters(tools, dynamic, new PgConf.ServerRole.Primary())
+                host.parameters()
+                    .of(tools, dynamic, new PgConf.ServerRole.Primary())
                     .getOrDefault(PgConf.RESTORE_COMMAND, "");
             all.putIfAbsent(PgConf.RESTORE_COMMAND, usual);
             yield all;

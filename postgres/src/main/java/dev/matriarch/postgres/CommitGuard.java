@@ -110,7 +110,7 @@ public record CommitGuard(PostgresHost host) {
           case PostgresInstallation.Search.Missing(var reason) -> new Trial.Failed(reason);
           case PostgresInstallation.Search.Found(var tools) -> {
             var role = new PgConf.ServerRole.Primary();
-            yield trial(tools, host.files().onCommandLine(tools, dynamic, role));
+            yield trial(tools, host.parameters().onCommandLine(tools, dynamic, role));
           }
         };
     var restart = "`matriarch restart %s`".formatted(host.agent().name());

@@ -120,7 +120,7 @@ public final class ConfigurationReview {
   /** The values are left out: the status is public, and they may be secrets. */
   private List<String> overridden(Connection connection, DynamicSettings dynamic)
       throws SQLException {
-    var own = host.files().current(dynamic);
+    var own = host.parameters().current(dynamic);
     var configured = new TreeMap<>(own.dynamic().parameters());
     configured.putAll(own.local().parameters());
     var problems = new ArrayList<String>();
@@ -141,8 +141,8 @@ public final class ConfigurationReview {
     var problems = new ArrayList<String>();
     var effective = EffectiveParameters.of(dynamic, host.settings(), host.agent().scope());
     if (host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
-      var accepted = host.files().accepted(tools, dynamic);
-      host.files().configured(tools, dynamic).entrySet().stream()
+      var accepted = host.parameters().accepted(tools, dynamic);
+      host.parameters().configured(tools, dynamic).entrySet().stream()
           .filter(it -> !it.getValue().equals(accepted.get(it.getKey())))
           .map(Map.Entry::getKey)
           .map("the parameter %s is ignored: PostgreSQL rejects its name or value"::formatted)

@@ -89,11 +89,20 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   ServerFiles files() {
     var agent = agent(); // read once, because a reload may replace it
+    var settings = agent.postgresql().orElseThrow();
     return new ServerFiles(
+        agent, settings, parameters(agent), new AccessRules(agent, settings, resources.members()));
+  }
+
+  ServerParameters parameters() {
+    return parameters(agent());
+  }
+
+  private ServerParameters parameters(AgentSettings agent) {
+    return new ServerParameters(
         agent,
         agent.postgresql().orElseThrow(),
         resources.syncSetting(),
-        resources.members(),
         resources.feed().get(),
         unarchivedWal(),
         resources.revision().get(),
@@ -339,7 +348,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     files().createDirectories(tools, dynamic);
-    var wanted = files().onCommandLine(tools, dynamic, role);
+    var wanted = parameters().onCommandLine(tools, dynamic, role);
     var fallback = new StartFallback(this);
     return starting(
         tools,

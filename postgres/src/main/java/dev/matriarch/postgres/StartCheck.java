@@ -101,8 +101,8 @@ public record StartCheck(PostgresHost host) {
       throws IOException {
     var role = new PgConf.ServerRole.Primary();
     var files = host.files();
-    var parameters = files.parameters(tools, dynamic, role);
-    var commandLine = files.onCommandLine(tools, dynamic, role);
+    var parameters = files.parameters().of(tools, dynamic, role);
+    var commandLine = files.parameters().onCommandLine(tools, dynamic, role);
     var all = new ArrayList<String>();
     trial(tools).failure(parameters, commandLine).ifPresent(all::add);
     state.ifPresent(it -> all.addAll(it.obstacles(limits(tools, parameters, commandLine))));
@@ -142,14 +142,14 @@ public record StartCheck(PostgresHost host) {
    */
   public void tryParameters(DynamicSettings dynamic) {
     if (host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
-      host.files().tryOut(tools, dynamic);
+      host.parameters().tryOut(tools, dynamic);
     }
   }
 
   /** The changed parameters that PostgreSQL rejects, a sentence each. */
   public List<String> refused(DynamicSettings before, DynamicSettings after) {
     return host.resources().tools().found().stream()
-        .flatMap(it -> host.files().refused(it, after).stream())
+        .flatMap(it -> host.parameters().refused(it, after).stream())
         .filter(it ->
             !Objects.equals(before.parameters().get(it.name()), after.parameters().get(it.name())))
         .map(it -> "postgresql.parameters.%s: %s".formatted(it.name(), it.reason()))
@@ -172,7 +172,7 @@ public record StartCheck(PostgresHost host) {
   Optional<String> ofPrimaryHba(DynamicSettings dynamic) {
     var lines = RoleSettings.of(SettingsRole.PRIMARY, dynamic, host.settings()).hba();
     if (lines.isEmpty()
-        || lines.equals(host.files().current(dynamic).hba())
+        || lines.equals(host.parameters().current(dynamic).hba())
         || !(host.resources().tools().find()
             instanceof PostgresInstallation.Search.Found(var tools))) {
       return Optional.empty();
@@ -191,7 +191,7 @@ public record StartCheck(PostgresHost host) {
     var conf = new PgConf(place, tools.binaries().version());
     var validators =
         new SettingLookup(tools.binaries(), tools.user(), conf, VALIDATORS)
-            .with(host.files().accepted(tools, dynamic))
+            .with(host.parameters().accepted(tools, dynamic))
             .filter(it -> !it.isEmpty());
     return new HbaTrial(tools.binaries(), tools.user(), host.dataDir(), place.directory())
         .failure(lines, validators.map(it -> Map.of(VALIDATORS, it)).orElse(Map.of()));

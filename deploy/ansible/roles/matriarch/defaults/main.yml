@@ -21,3 +21,7 @@ matriarch_state: present
 
 matriarch_config: {}
 matriarch_timeout: 1800
+
+matriarch_roles: null
+matriarch_databases: null
+matriarch_access: null

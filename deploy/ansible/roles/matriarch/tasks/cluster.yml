@@ -3,7 +3,10 @@
   ansible.builtin.include_tasks: generate.yml
   vars:
     matriarch_arguments: >-
-      {{ ['init', matriarch_cluster] + matriarch_members | map(attribute='arguments') | flatten + matriarch_init_options + ['--dir', matriarch_output] }}
+      {{ ['init', matriarch_cluster] + matriarch_members | map(attribute='arguments') | flatten
+      + matriarch_init_options + matriarch_first_clients + ['--dir', matriarch_output] }}
+    # By default init admits the members' subnets, by a line that matriarch_access would have to mark absent.
+    matriarch_first_clients: "{{ [] if matriarch_access is none else ['--clients', '127.0.0.1/32'] }}"
     matriarch_inputs: []
     matriarch_needs_key: >-
       {{ '--backup' in matriarch_option_names

@@ -22,8 +22,7 @@
       ansible.builtin.import_tasks: leader.yml
 
     - name: Apply the roles and databases
-      ansible.builtin.include_tasks: catalog.yml
-      when: matriarch_roles | default(none) is not none or matriarch_databases | default(none) is not none
+      ansible.builtin.import_tasks: catalog.yml
 
     - name: Set up the exporter
       ansible.builtin.include_tasks: exporter.yml

@@ -25,6 +25,9 @@
       changed_when: true
       when: ansible_check_mode
 
+- name: Protect the access rules
+  ansible.builtin.import_tasks: access-guard.yml
+
 # Without --force, the command prints the difference, and fails at its question. The settings can hold passwords.
 - name: Run matriarch edit-config
   ansible.builtin.command:

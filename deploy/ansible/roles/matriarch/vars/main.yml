@@ -22,3 +22,8 @@ matriarch_source_host: >-
   {{ (matriarch_present | map('extract', hostvars, 'matriarch_member') | select('defined') | selectattr('installed') | map(attribute='host') | list
   + matriarch_present) | first }}
 matriarch_haproxy_mark: "# Written by Ansible for the Matriarch cluster {{ hostvars[matriarch_source_host].matriarch_cluster | default(matriarch_cluster) }}."
+
+# For connect_params, after tasks/session.yml. The second fails if the leader has changed.
+matriarch_session: "{{ matriarch_local | matriarch_connect_params }}"
+matriarch_leader_session: "{{ matriarch_session | combine({'target_session_attrs': 'read-write'}) }}"
+matriarch_exporter_role: matriarch_exporter

@@ -57,6 +57,9 @@ public final class Overview {
     all.put("lease", lease(snapshot));
     all.put("disks", disks(view));
     view.record().ifPresent(it -> addRecord(all, it));
+    view.record()
+        .filter(ClusterRecord::usesEtcd)
+        .ifPresent(_ -> all.put("etcd_agents", agents(view)));
     var failovers = FailoverJson.of(view);
     // The web UI has no table of causes of its own.
     for (var row : failovers) {
@@ -95,6 +98,16 @@ public final class Overview {
       lease.put("left_ms", snapshot.leaseLeft().toMillis());
     }
     return lease;
+  }
+
+  /**
+   * With etcd, their silence shows only when a key expires, so the web UI listens to them itself.
+   */
+  private static List<String> agents(NodeView view) {
+    return view.allMembers().stream()
+        .filter(it -> view.statusIfReachable(it).filter(MemberStatus::runsMatriarch).isPresent())
+        .map(NodeId::value)
+        .toList();
   }
 
   private static Map<String, List<DiskSpace>> disks(NodeView view) {

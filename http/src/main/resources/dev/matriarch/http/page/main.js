@@ -76,11 +76,11 @@ function otherPages(picture) {
   return others.length > 0 && el('ul', {}, others.map((it) => el('li', {}, `Web UI of ${it.name}: `, pageLink(root(it)))));
 }
 
-function drawUnknown(failed, known) {
-  const headline = known > 1 && failed >= known ? 'State unknown: no agent responds' : 'State unknown: the agent does not respond';
+function drawUnknown(failed, known, silent = 'the agent') {
+  const headline = known > 1 && failed >= known ? 'State unknown: no agent responds' : `State unknown: ${silent} does not respond`;
   document.title = `? ${headline}`;
   document.body.dataset.weight = 'unknown';
-  show(at('source'), failed < known ? 'connecting to another member …' : 'disconnected');
+  show(at('source'), failed >= known ? 'disconnected' : failed > 0 ? 'connecting to another member …' : `waiting for ${silent} …`);
   show(at('wellbeing'),
     el('p', { class: 'mark alarm', 'aria-hidden': 'true' }, '?'),
     el('div', {},

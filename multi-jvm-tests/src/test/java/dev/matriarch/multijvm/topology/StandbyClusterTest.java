@@ -268,6 +268,15 @@ class StandbyClusterTest {
         awaitSum(west, primary.query("SELECT sum(n) FROM t").getFirst());
         assertThat(awaitStandby(west, List.of(ours))).isEqualTo(next);
       }
+      ours.operate("pause", "--wait");
+      assertThat(ours.stop(TestCluster.TIMEOUT)).isZero();
+      west.await(
+          "the end of the lease in the pause",
+          TestCluster.TIMEOUT,
+          () -> theirs.rest().self().filter(it -> it.has("cluster_unlocked")).isPresent());
+      ours.start();
+      assertThat(awaitStandby(west, List.of(ours))).isEqualTo(ours);
+      ours.operate("resume", "--wait");
       ours.operate("promote-cluster", "--force");
       ours.execute("INSERT INTO t VALUES (100)");
       awaitSum(west, "131");

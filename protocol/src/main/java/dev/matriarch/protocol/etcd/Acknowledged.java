@@ -119,8 +119,9 @@ record Acknowledged(RaceView view, SyncKey sync) {
   }
 
   private boolean yieldsTo(Map<NodeId, PeerAnswer> better) {
-    var until = view.memory().leaseExpiry(view.timing().ttl()).plus(ElectionTiming.ETCD_HEAD_START);
-    return view.now().compareTo(until) < 0
+    var memory = view.memory();
+    var since = memory.firstRaceAt().orElse(memory.leaseExpiry(view.timing().ttl()));
+    return view.now().compareTo(since.plus(ElectionTiming.ETCD_HEAD_START)) < 0
         && better.values().stream().anyMatch(it -> it.tags().mayLead());
   }
 

@@ -11,13 +11,15 @@ import dev.matriarch.protocol.etcd.state.Continuity;
 import dev.matriarch.protocol.etcd.state.EtcdMemory;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
 import dev.matriarch.protocol.etcd.state.RaceVerdict;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.BootstrapData;
 import java.time.Duration;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,7 +30,7 @@ import java.util.Optional;
  * <p>The rules are those of Patroni's leader race, so that both kinds of agent agree in a mixed
  * cluster. In addition, Matriarch waits until the last leader's lease has expired by the local
  * clock, because etcd can revoke a lease early. It defers to another standby only until a deadline,
- * and then fetches the WAL that it lacks.
+ * and then fetches the WAL that it lacks, or what it can get of it.
  *
  * <p>For example, in asynchronous mode with a {@code ttl} of 30 s, the key of the leader a vanishes
  * 10 s after b last saw it. Then b waits for another 20 s, because a may still count on its lease.
@@ -131,7 +133,7 @@ final class CandidateCheck {
     if (acknowledged.isPresent()) {
       return synchronous(acknowledged.get());
     }
-    if (isRequested(view.self()) && view.memory().released()) {
+    if (continuesInPause() || (isRequested(view.self()) && view.memory().released())) {
       return new RaceVerdict.Campaign(reason());
     }
     if (lagsTooFar()) {
@@ -171,13 +173,29 @@ final class CandidateCheck {
     if (view.memory().full()) {
       return Optional.of("etcd's database is full");
     }
-    if (keys.mode().isPaused() && !isRequested(view.self()) && !runsAsPrimary()) {
+    if (keys.mode().isPaused()
+        && !isRequested(view.self())
+        && !runsAsPrimary()
+        && !continuesInPause()) {
       return Optional.of("the cluster is paused");
     }
     return RaceView.failsafeAllows(view.memory(), view.self())
         ? unfitness().or(this::bootstrapObstacle)
         : Optional.of(
             "this member is not in the etcd key 'failsafe', so a leader may still be running");
+  }
+
+  /**
+   * Whether this member still acts as the leader of a paused standby cluster, so that taking the
+   * key changes nothing in PostgreSQL. Without {@code standby_cluster}, or during a demotion, the
+   * winner would be promoted.
+   */
+  private boolean continuesInPause() {
+    return keys.mode() == Mode.PAUSED
+        && view.local().followsSource()
+        && keys.config().value().filter(StandbyCluster::isIn).isPresent()
+        && SyncKeys.set(keys.sync()).isEmpty()
+        && request.flatMap(FailoverKey::member).isEmpty();
   }
 
   private Optional<String> bootstrapObstacle() {
@@ -283,6 +301,7 @@ final class CandidateCheck {
     if (isRequested(view.self())) {
       return new RaceVerdict.Campaign(reason());
     }
+    var missing = new ArrayList<ElectionOrders.Fetch>();
     for (var entry : answers.entrySet()) {
       var node = entry.getKey();
       var theirs = entry.getValue();
@@ -307,7 +326,10 @@ final class CandidateCheck {
         }
         var order = new ElectionOrders.Fetch(node, theirs.position().orElseThrow());
         if (!FetchRules.has(view.local(), order)) {
-          return new RaceVerdict.Fetch(order);
+          if (!mayLose(order)) {
+            return new RaceVerdict.Fetch(order);
+          }
+          missing.add(order);
         }
       }
       if (canLead && ahead == 0 && awaits(node)) {
@@ -317,7 +339,18 @@ final class CandidateCheck {
         }
       }
     }
-    return new RaceVerdict.Campaign(reason());
+    var campaign = new RaceVerdict.Campaign(reason());
+    return missing.isEmpty() ? campaign : new RaceVerdict.Overtake(missing, campaign);
+  }
+
+  /**
+   * In synchronous mode, the proof has shown that this WAL holds no acknowledged commit. Otherwise
+   * the lag limit counts from the other member's position, because the leader's last may be old.
+   */
+  private boolean mayLose(ElectionOrders.Fetch order) {
+    var own = end(view.local().position());
+    return acknowledged.isPresent()
+        || own.bytesBehind(undivergedEnd(order.upTo())) <= view.local().lagMaxBytes();
   }
 
   /** Between members with the same WAL, the site decides, then the priority, then the name. */
@@ -364,8 +397,7 @@ final class CandidateCheck {
       return false;
     }
     var timing = view.timing();
-    var free = memory.released() ? memory.leaderSeenAt() : memory.leaseExpiry(timing.ttl());
-    var waited = view.now().minus(Collections.max(List.of(free, memory.raceBeganAt())));
+    var waited = view.now().minus(memory.deferringSince(timing.ttl()));
     var limit =
         timing.raceBackoff().plus(timing.loopWait()).plus(ElectionTiming.ETCD_DEFERRAL_TIMEOUT);
     return waited.compareTo(limit) < 0;

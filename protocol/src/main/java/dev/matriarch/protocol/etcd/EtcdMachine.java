@@ -144,7 +144,7 @@ public record EtcdMachine(NodeId self, EtcdTiming timing, BootstrapConfig bootst
     turn.memory =
         Optional.of(
             turn.memory
-                .map(it -> it.afterRead(keys, turn.now))
+                .map(it -> it.afterRead(keys, turn.now, turn.timing().ttl()))
                 .orElseGet(() -> EtcdMemory.first(keys, turn.now)));
     LeaderKeyRules.read(turn);
     EtcdChangeRules.read(turn);

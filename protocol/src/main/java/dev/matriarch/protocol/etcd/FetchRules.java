@@ -14,15 +14,18 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.StandbyCluster;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * When a candidate streams WAL from another member, as in the built-in election.
  *
  * <p>A fetch proves nothing. It ends with a fence, and the candidate then queries the members again
  * and repeats the proof of {@link Acknowledged}. A forced failover needs no proof, but first
- * fetches from the member with the most WAL, for as long as that makes progress.
+ * fetches from the member with the most WAL, for as long as that makes progress. So does a member
+ * whose deferral has ended, if it may do without that WAL.
  */
 final class FetchRules {
 
@@ -37,14 +40,21 @@ final class FetchRules {
       // Progress shows only when the transfer ends, so it is interrupted at the deadline.
       case WalFetch.Forced(var order, _, var until) ->
           now.compareTo(until) < 0 ? Optional.of(order) : Optional.empty();
+      case WalFetch.Overtaking(var current, _) -> current.flatMap(it -> order(it, now));
       case WalFetch.None _, WalFetch.AwaitingPositions _, WalFetch.Finished _ -> Optional.empty();
     };
   }
 
   /** Starts or ends the fetch that {@code verdict} calls for, and returns the verdict to act on. */
   static RaceVerdict apply(EtcdTurn turn, RaceView view, RaceVerdict verdict) {
+    if (verdict instanceof RaceVerdict.Overtake overtake) {
+      return overtake(turn, overtake);
+    }
     if (verdict instanceof RaceVerdict.Fetch(var order)) {
       turn.fetch = new WalFetch.ForProof(order);
+    } else if (turn.fetch instanceof WalFetch.Overtaking
+        && verdict instanceof RaceVerdict.Campaign) {
+      turn.fetch = WalFetch.NONE;
     } else if (turn.fetch instanceof WalFetch.ForProof
         && !(verdict instanceof RaceVerdict.Ask)
         && !isBeingFenced(view)) {
@@ -64,8 +74,31 @@ final class FetchRules {
       case WalFetch.AwaitingPositions _ ->
           new RaceVerdict.Wait(
               view.now().plus(RECHECK_INTERVAL), "another member's WAL position is not known yet");
-      case WalFetch.None _, WalFetch.ForProof _, WalFetch.Finished _ -> verdict;
+      case WalFetch.None _, WalFetch.ForProof _, WalFetch.Overtaking _, WalFetch.Finished _ ->
+          verdict;
     };
+  }
+
+  private static RaceVerdict overtake(EtcdTurn turn, RaceVerdict.Overtake verdict) {
+    var before =
+        turn.fetch instanceof WalFetch.Overtaking it
+            ? it
+            : new WalFetch.Overtaking(Optional.empty(), Set.of());
+    var current =
+        before
+            .current()
+            .or(() ->
+                verdict.orders().stream()
+                    .filter(it -> !before.stalled().contains(it.from()))
+                    .max(Comparator.comparing(ElectionOrders.Fetch::upTo))
+                    .map(it -> begun(it, turn.now)));
+    turn.fetch = new WalFetch.Overtaking(current, before.stalled());
+    return current.<RaceVerdict>map(it -> new RaceVerdict.Fetch(it.order())).orElse(verdict.then());
+  }
+
+  private static WalFetch.Forced begun(ElectionOrders.Fetch order, Duration now) {
+    return new WalFetch.Forced(
+        order, Optional.empty(), now.plus(ElectionTiming.ETCD_FETCH_TIMEOUT));
   }
 
   /**
@@ -104,9 +137,7 @@ final class FetchRules {
     }
     return fromBest(answers)
         .filter(it -> !has(view.local(), it))
-        .<WalFetch>map(it ->
-            new WalFetch.Forced(
-                it, Optional.empty(), view.now().plus(ElectionTiming.ETCD_FETCH_TIMEOUT)))
+        .<WalFetch>map(it -> begun(it, view.now()))
         .orElseGet(WalFetch.Finished::new);
   }
 
@@ -135,35 +166,56 @@ final class FetchRules {
     } else if (turn.fetch instanceof WalFetch.ForProof(var order) && has(turn.local, order)) {
       end(turn, WalFetch.NONE);
     } else if (turn.fetch instanceof WalFetch.Forced forced) {
-      advance(turn, forced);
+      advanced(turn, forced)
+          .ifPresentOrElse(it -> turn.fetch = it, () -> end(turn, new WalFetch.Finished()));
+    } else if (turn.fetch instanceof WalFetch.Overtaking(var current, var stalled)
+        && current.isPresent()) {
+      var next = advanced(turn, current.get());
+      if (next.isPresent()) {
+        turn.fetch = new WalFetch.Overtaking(next, stalled);
+        return;
+      }
+      var all = new HashSet<>(stalled);
+      if (!has(turn.local, current.get().order())) {
+        all.add(current.get().order().from());
+      }
+      end(turn, new WalFetch.Overtaking(next, all));
     }
   }
 
   /** An earlier agent's key with this member's name only delays a forced failover. */
   private static boolean isWanted(EtcdTurn turn) {
-    var leader = turn.keys().orElseThrow().leader();
+    var memory = turn.memory.orElseThrow();
+    var leader = memory.keys().leader();
+    if (turn.fetch instanceof WalFetch.Overtaking) {
+      // It outlasts a leader that never serves, or each such leader would restart its deadline.
+      return !memory.keys().mode().isPaused()
+          && (leader.isEmpty() || memory.firstRaceAt().isPresent());
+    }
     return turn.fetch instanceof WalFetch.ForProof
         ? leader.isEmpty()
         : leader.equals(turn.ownKey())
             && CandidateCheck.isForced(LeaderRaceRules.view(turn, Optional.empty()));
   }
 
-  private static void advance(EtcdTurn turn, WalFetch.Forced forced) {
+  /** Empty once the fetch is complete or has stalled. */
+  private static Optional<WalFetch.Forced> advanced(EtcdTurn turn, WalFetch.Forced forced) {
     var replication = turn.local.replication();
     var position = turn.local.position();
     if (position.isEmpty() || replication.fetching()) {
-      return;
+      return Optional.of(forced);
     }
     var hasAdvanced =
         replication.fencedFor().isPresent()
             && forced.reached().filter(it -> position.get().compareTo(it) <= 0).isEmpty();
     if (has(turn.local, forced.order()) || (!hasAdvanced && turn.reached(forced.until()))) {
-      end(turn, new WalFetch.Finished());
-    } else if (hasAdvanced) {
-      turn.fetch =
-          new WalFetch.Forced(
-              forced.order(), position, turn.now.plus(ElectionTiming.ETCD_FETCH_TIMEOUT));
+      return Optional.empty();
     }
+    return Optional.of(
+        hasAdvanced
+            ? new WalFetch.Forced(
+                forced.order(), position, turn.now.plus(ElectionTiming.ETCD_FETCH_TIMEOUT))
+            : forced);
   }
 
   private static void end(EtcdTurn turn, WalFetch next) {

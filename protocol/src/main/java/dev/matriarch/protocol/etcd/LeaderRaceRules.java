@@ -33,8 +33,8 @@ final class LeaderRaceRules {
     var view = view(turn, answers);
     switch (FetchRules.apply(turn, view, CandidateCheck.judge(view))) {
       case RaceVerdict.Fetch(var order) ->
-          turn.follow(
-              turn.now.plus(RECHECK_INTERVAL), "fetching the missing WAL from " + order.from());
+          turn.follow(turn.now.plus(RECHECK_INTERVAL), fetching(turn, order.from()));
+      case RaceVerdict.Overtake _ -> throw new IllegalStateException("FetchRules resolves it");
       case RaceVerdict.Defer(var because, var leftLog) -> {
         turn.follow(turn.now.plus(RECHECK_INTERVAL), because);
         turn.role = new EtcdRole.Following(leftLog);
@@ -53,6 +53,14 @@ final class LeaderRaceRules {
       }
       case RaceVerdict.Campaign(var because) -> acquire(turn, because);
     }
+  }
+
+  private static String fetching(EtcdTurn turn, NodeId from) {
+    var text = "fetching the missing WAL from " + from;
+    return turn.fetch instanceof WalFetch.ForProof
+        ? "%s. If that keeps failing, `matriarch failover --candidate %s` gives up its commits"
+            .formatted(text, turn.self())
+        : text;
   }
 
   static RaceView view(EtcdTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {

@@ -79,6 +79,7 @@ final class OrderRules {
                 .isPresent();
     var fetches =
         state.fetch() instanceof WalFetch.Forced
+            || (state.fetch() instanceof WalFetch.Overtaking(var current, _) && current.isPresent())
             || (state.fetch() instanceof WalFetch.ForProof && !keys.mode().isPaused());
     var mustFence =
         lease instanceof LeaseView.Vacant

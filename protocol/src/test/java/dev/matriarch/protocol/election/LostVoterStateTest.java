@@ -75,7 +75,8 @@ class LostVoterStateTest {
               0,
               hasRemains,
               0,
-              0));
+              0,
+              false));
       assertThat(promised().forgetful()).isEqualTo(hasRemains);
     }
   }

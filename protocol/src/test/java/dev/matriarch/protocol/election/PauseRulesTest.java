@@ -114,7 +114,8 @@ class PauseRulesTest {
         Generation.NONE,
         false,
         0,
-        0);
+        0,
+        false);
   }
 
   @Test

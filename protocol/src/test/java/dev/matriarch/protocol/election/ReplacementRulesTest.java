@@ -65,7 +65,8 @@ class ReplacementRulesTest {
         generation,
         false,
         0,
-        0);
+        0,
+        false);
   }
 
   private static Bench proposes(Bench node, RecordChange change) {

@@ -135,7 +135,10 @@ final class EtcdReferee {
             .orElse(Map.of());
     verdicts.forEach((id, verdict) -> {
       var isThere = config.containsKey(EtcdWorld.nameOf(id));
-      var isSetting = asked.get(id) instanceof RecordChange.Configure;
+      // A change of the mode has no mark, and the next one undoes it.
+      var isSetting =
+          asked.get(id) instanceof RecordChange.Configure it
+              && it.config().containsKey(EtcdWorld.nameOf(id));
       if (isSetting && verdict instanceof Verdict.Chosen && !isThere) {
         throw new Violation("change %d was acknowledged, but is lost".formatted(id));
       }

@@ -85,7 +85,8 @@ final class MutantSuccessor {
             local.generation(),
             local.hasRemains(),
             local.archivedTimeline(),
-            local.releases()),
+            local.releases(),
+            local.followsSource()),
         state.unfencedTerm());
   }
 }

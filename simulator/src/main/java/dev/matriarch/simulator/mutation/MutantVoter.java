@@ -93,7 +93,8 @@ final class MutantVoter {
         local.generation(),
         local.hasRemains(),
         local.archivedTimeline(),
-        local.releases());
+        local.releases(),
+        local.followsSource());
   }
 
   private static VoterState nothingReported(VoterState it) {

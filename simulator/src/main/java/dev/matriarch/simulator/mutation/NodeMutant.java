@@ -95,6 +95,7 @@ public final class NodeMutant {
         it.generation(),
         it.hasRemains(),
         it.archivedTimeline(),
-        it.releases());
+        it.releases(),
+        it.followsSource());
   }
 }

@@ -1,6 +1,7 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
@@ -70,10 +71,24 @@ public final class StandbyDrill {
     disturb(dice.between(5_000_000, 15_000_000));
     await("the standby cluster does not follow its source", () -> isCalm() && follows());
     world.marks.reached(Mark.FOLLOWED_A_SOURCE);
+    leader()
+        .filter(it -> record(it).filter(ClusterRecord::usesEtcd).isPresent())
+        .ifPresent(this::loseKeyInPause);
     demoted = false;
     disturb(dice.between(0, 3_000_000));
     change(false);
     await("the faults do not end", this::isCalm);
+  }
+
+  /** The agent is away for longer than its lease, while PostgreSQL keeps following the source. */
+  private void loseKeyInPause(Host leader) {
+    var modes = new ModeDrill(world, cluster);
+    await("the standby cluster cannot be paused", () -> modes.enter(leader, Mode.PAUSED));
+    leader.restartAgent(15_000_000);
+    await(
+        "the standby leader does not take its key again",
+        () -> leader().equals(Optional.of(leader)));
+    await("the standby cluster cannot be resumed", () -> modes.enter(leader, Mode.RUNNING));
   }
 
   private boolean isReserved(ClusterRecord record) {

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.etcd.key.FailoverKey;
 import dev.matriarch.protocol.etcd.key.HistoryRow;
 import dev.matriarch.protocol.etcd.key.MemberKey;
 import dev.matriarch.protocol.etcd.key.StatusKey;
+import dev.matriarch.protocol.etcd.key.SyncKey;
 import dev.matriarch.protocol.etcd.state.Continuity;
 import dev.matriarch.protocol.etcd.state.EtcdMemory;
 import dev.matriarch.protocol.etcd.state.PeerAnswer;
@@ -22,11 +23,13 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.etcd.EtcdModel;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -141,7 +144,8 @@ class CandidateCheckTest {
     var stale = EtcdMemory.first(keys, NOW.minus(TTL));
 
     assertThat(judgedAlone(stale)).isInstanceOf(RaceVerdict.Read.class);
-    assertThat(judgedAlone(stale.afterRead(keys, NOW))).isInstanceOf(RaceVerdict.Campaign.class);
+    assertThat(judgedAlone(stale.afterRead(keys, NOW, TTL)))
+        .isInstanceOf(RaceVerdict.Campaign.class);
   }
 
   private static RaceVerdict judgedAlone(EtcdMemory memory) {
@@ -196,7 +200,7 @@ class CandidateCheckTest {
     var _ = store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.PutLeader("b", lease))));
     var memory = EtcdMemory.first(store.keys(), NOW);
     var _ = store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Delete(EtcdKey.LEADER))));
-    memory = memory.afterRead(store.keys(), NOW);
+    memory = memory.afterRead(store.keys(), NOW, TTL);
 
     assertThat(judgedBeside(memory, 2, NOW)).isInstanceOf(RaceVerdict.Campaign.class);
   }
@@ -213,7 +217,8 @@ class CandidateCheckTest {
     var _ = store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.PutLeader("z", 0))));
     var memory = EtcdMemory.first(store.keys(), Duration.ZERO);
     var _ = store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.Delete(EtcdKey.LEADER))));
-    memory = memory.afterRead(store.keys(), NOW).afterRead(store.keys(), NOW.plusSeconds(10));
+    memory =
+        memory.afterRead(store.keys(), NOW, TTL).afterRead(store.keys(), NOW.plusSeconds(10), TTL);
 
     assertThat(judgedBeside(memory, priority, NOW.plusSeconds(10)))
         .isInstanceOf(RaceVerdict.Defer.class);
@@ -222,16 +227,118 @@ class CandidateCheckTest {
   }
 
   @Test
-  void afterTheDeadlineMissingWalIsFetchedAndNeverGivenUp() {
+  void afterTheDeadlineMissingWalIsFetchedAndGivenUpOnlyWithinTheLagLimit() {
     var late = NOW.plusSeconds(11);
     var more = new Position(1, new Lsn(120));
     var newer = new Position(2, new Lsn(200));
 
     assertThat(judged(standby(1, 100), more, true, CLUSTER, Duration.ZERO, late))
-        .isEqualTo(new RaceVerdict.Fetch(new ElectionOrders.Fetch(B, more)));
+        .isInstanceOfSatisfying(
+            RaceVerdict.Overtake.class,
+            it -> assertThat(it.orders()).containsExactly(new ElectionOrders.Fetch(B, more)));
+    var far = new Position(2, new Lsn(1101));
+    assertThat(judged(standby(1, 100), far, true, CLUSTER, Duration.ZERO, late))
+        .isEqualTo(new RaceVerdict.Fetch(new ElectionOrders.Fetch(B, far)));
     assertThat(judged(standby(1, 300), newer, true, CLUSTER, Duration.ZERO, late))
         .as("with diverged WAL")
         .isEqualTo(new RaceVerdict.Defer("b has more WAL", true));
+  }
+
+  /** The race opens at NOW. The preferred b takes the key after 8 s, and releases it after 9 s. */
+  @ParameterizedTest
+  @CsvSource({"nothing, false", "successor, false", "served, true", "request, true", "pause, true"})
+  void aLeaderThatNeverServedDoesNotRestartADeferral(String event, boolean restarts) {
+    var store = onSites("dc2", "dc1", FailoverKey.NONE);
+    var memory = EtcdMemory.first(store.keys(), NOW.minus(TTL));
+    var lease = store.keys().members().values().iterator().next().lease();
+    var taken = NOW.plusSeconds(8);
+    var toB =
+        new EtcdChange.PutFailover(
+            new FailoverKey(Optional.of(new NodeId("z")), Optional.of(B), Optional.empty()));
+    write(store, new EtcdChange.PutLeader("z", lease));
+    memory = memory.afterRead(store.keys(), taken, TTL);
+    switch (event) {
+      case "served" -> {
+        var status = StatusBuilder.standby(new NodeId("z"), 100).ready(true).build();
+        var _ = store.announce(new MemberKey(status.withRole(PgRole.PRIMARY), true, lease));
+      }
+      case "request" -> write(store, toB);
+      case "pause" -> write(store, new EtcdChange.Configure(Map.of("pause", true)));
+      default -> {}
+    }
+    memory = memory.afterRead(store.keys(), taken, TTL);
+    var last = StatusKey.NOTHING.withSite(Optional.of("dc1")).withLease(Optional.of(Duration.ZERO));
+    write(
+        store,
+        new EtcdChange.Delete(EtcdKey.LEADER),
+        new EtcdChange.PutStatus(last),
+        event.equals("successor") ? toB : new EtcdChange.Configure(Map.of()));
+    memory = memory.afterRead(store.keys(), NOW.plusSeconds(9), TTL);
+
+    assertThat(judgedBeside(memory, 1, NOW.plusSeconds(10))).isInstanceOf(RaceVerdict.Defer.class);
+    assertThat(judgedBeside(memory, 1, NOW.plusSeconds(11)))
+        .isInstanceOf(restarts ? RaceVerdict.Defer.class : RaceVerdict.Campaign.class);
+  }
+
+  private static void write(EtcdModel store, EtcdChange... changes) {
+    var _ = store.write(new EtcdWrite(List.of(), List.of(changes)));
+  }
+
+  /** Only the first row describes a standby leader that nothing would promote or replace. */
+  @ParameterizedTest
+  @CsvSource({
+    "nothing, true",
+    "follower, false",
+    "promotion, false",
+    "demotion, false",
+    "stop, false",
+    "switchover, false"
+  })
+  void inAPauseOnlyTheStandbyLeaderTakesTheKeyAgain(String difference, boolean takes) {
+    var store = onSites("dc1", "dc1", FailoverKey.NONE);
+    var a = new NodeId("a");
+    var config =
+        new HashMap<String, Object>(
+            Map.of("pause", true, "standby_cluster", Map.of("host", "east")));
+    switch (difference) {
+      case "promotion" -> config.remove("standby_cluster");
+      case "stop" -> config.put("stopped_leader", "a");
+      case "demotion" ->
+          write(store, new EtcdChange.PutSync(new SyncKey(Optional.of(a), Set.of(B), 0)));
+      case "switchover" ->
+          write(
+              store,
+              new EtcdChange.PutFailover(
+                  new FailoverKey(Optional.of(a), Optional.of(B), Optional.empty())));
+      default -> {}
+    }
+    write(store, new EtcdChange.Configure(config));
+    var it = standby(1, 100);
+    var local =
+        new LocalPostgres(
+            true,
+            it.hasData(),
+            it.primaryOn(),
+            it.position(),
+            it.systemIdentifier(),
+            1,
+            1000,
+            it.replication(),
+            Optional.empty(),
+            false,
+            it.generation(),
+            false,
+            0,
+            0,
+            !difference.equals("follower"));
+    var memory = EtcdMemory.first(store.keys(), NOW.minus(TTL));
+    var timing = new EtcdTiming(TTL, Duration.ofSeconds(1), 0.01, SyncMode.OFF);
+
+    var verdict =
+        CandidateCheck.judge(
+            new RaceView(a, memory, local, Continuity.UNKNOWN, timing, NOW, Optional.empty()));
+
+    assertThat(verdict).isInstanceOf(takes ? RaceVerdict.Campaign.class : RaceVerdict.Defer.class);
   }
 
   private static EtcdModel onSites(String own, String other, FailoverKey request) {

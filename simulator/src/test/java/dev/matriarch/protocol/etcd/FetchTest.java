@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.etcd.key.EtcdChange;
+import dev.matriarch.protocol.etcd.key.EtcdKey;
 import dev.matriarch.protocol.etcd.key.EtcdWrite;
 import dev.matriarch.protocol.etcd.key.SyncKey;
 import dev.matriarch.protocol.etcd.state.EtcdInput;
@@ -220,6 +221,78 @@ class FetchTest {
     bench.untilLeads(b);
     assertThat(bench.store.keys().config().value().orElseThrow())
         .containsEntry("stopped_leader", "b");
+  }
+
+  /** It could be promoted, but none of its attempts to take the key arrives. */
+  private void cNeverTakesTheKey(SyncMode mode, long end) {
+    leaderDies(mode);
+    c.tags = Tags.NONE;
+    c.late = EtcdBench.has(EtcdChange.PutLeader.class);
+    c.reports(local(true, end, Optional.empty(), false));
+  }
+
+  /** Another member takes the key, and releases it without having served. */
+  private void keyFlaps() {
+    var _ = bench.store.write(new EtcdWrite(List.of(), List.of(new EtcdChange.PutLeader("z", 0))));
+    bench.passes(SECOND);
+    var last =
+        bench.store.keys().status().value().orElseThrow().withLease(Optional.of(Duration.ZERO));
+    var _ =
+        bench.store.write(
+            new EtcdWrite(
+                List.of(),
+                List.of(new EtcdChange.PutStatus(last), new EtcdChange.Delete(EtcdKey.LEADER))));
+    bench.passes(SECOND);
+  }
+
+  @Test
+  void afterADeferralWalIsGivenUpOnlyOnceItsFetchMakesNoProgress() {
+    cNeverTakesTheKey(SyncMode.OFF, 300);
+    bench.passes(TTL.plusSeconds(13));
+    for (var end = 100; end < 200; end += 20) {
+      assertFetches();
+      fencedAt(end, false);
+      bench.passes(SECOND.multipliedBy(9));
+    }
+
+    assertThat(bench.untilLeads(b)).isBetween(SECOND, SECOND.multipliedBy(2));
+  }
+
+  @Test
+  void beyondTheLagLimitTheFetchGoesOnAndNamesTheWayOut() {
+    cNeverTakesTheKey(SyncMode.OFF, 1101);
+
+    bench.passes(Duration.ofMinutes(2));
+
+    assertThat(b.leads()).isFalse();
+    assertThat(b.state.because()).contains("WAL from c", "`matriarch failover --candidate b`");
+  }
+
+  @Test
+  void aFlappingKeyRestartsNeitherTheDeferralNorTheFetch() {
+    cNeverTakesTheKey(SyncMode.OFF, 300);
+    bench.passes(TTL.plus(SECOND));
+    var flaps = 0;
+
+    while (!b.leads() && flaps < 30) {
+      keyFlaps();
+      flaps++;
+    }
+
+    assertThat(flaps).as("11 s of deferral, and 10 s without progress").isBetween(10, 12);
+  }
+
+  @Test
+  void aFlappingKeyDoesNotRestartTheHeadStart() {
+    cNeverTakesTheKey(SyncMode.QUORUM, 300);
+    bench.passes(TTL.plus(SECOND));
+
+    keyFlaps();
+    assertThat(orders().fetch()).isEmpty();
+    keyFlaps();
+    keyFlaps();
+
+    assertFetches();
   }
 
   @Test

@@ -26,7 +26,8 @@ class LeadershipsTest {
             it.generation(),
             false,
             3,
-            0);
+            0,
+            false);
 
     bench.untilLeads(bench.starts("a", local));
 

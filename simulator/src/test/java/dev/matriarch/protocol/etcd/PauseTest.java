@@ -93,7 +93,8 @@ class PauseTest {
             Generation.NONE,
             false,
             0,
-            0));
+            0,
+            false));
     bench.passes(SECOND.multipliedBy(2));
   }
 

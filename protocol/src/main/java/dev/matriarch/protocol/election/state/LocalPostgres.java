@@ -32,6 +32,7 @@ import java.util.Set;
  * @param archivedTimeline the highest timeline that another server has begun in the WAL archive, or
  *     0
  * @param releases how many requests to give up the lease precede this report
+ * @param followsSource whether it runs as a standby of a standby cluster's source
  */
 public record LocalPostgres(
     boolean promotable,
@@ -47,7 +48,8 @@ public record LocalPostgres(
     long generation,
     boolean hasRemains,
     int archivedTimeline,
-    int releases) {
+    int releases,
+    boolean followsSource) {
 
   /** Nothing is known yet. */
   public static final LocalPostgres UNKNOWN =
@@ -85,7 +87,8 @@ public record LocalPostgres(
         Generation.NONE,
         false,
         0,
-        0);
+        0,
+        false);
   }
 
   /**

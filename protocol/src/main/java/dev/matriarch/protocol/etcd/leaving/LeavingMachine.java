@@ -248,7 +248,8 @@ public record LeavingMachine(NodeId self) {
         Generation.NONE,
         false,
         it.archivedTimeline(),
-        it.releases());
+        it.releases(),
+        it.followsSource());
   }
 
   private void show(LeavingTurn turn) {

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.etcd.state;
 
 import dev.matriarch.protocol.etcd.key.EtcdKeys;
+import dev.matriarch.protocol.etcd.key.FailoverKey;
 import dev.matriarch.protocol.etcd.key.LeaderKey;
 import dev.matriarch.protocol.etcd.key.StatusKey;
 import dev.matriarch.protocol.model.NodeId;
@@ -9,7 +10,9 @@ import dev.matriarch.protocol.record.FailoverSummary;
 import dev.matriarch.protocol.status.MemberStatus;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -20,6 +23,8 @@ import java.util.Optional;
  * @param leaderSeenAt when a leader was last seen active, or else the time of the first read
  * @param raceBeganAt the first read without a leader key, or a later one that changed the request
  *     in the failover key
+ * @param firstRaceAt when the first race since a leader last served was opened, once a member has
+ *     won it. An operator's request or a pause begins the count again
  * @param released whether the last leader stopped PostgreSQL and released its key
  * @param lastLeader the last leader key that was seen
  * @param timeline the highest timeline that any member was on or was elected for
@@ -36,6 +41,7 @@ public record EtcdMemory(
     Duration readAt,
     Duration leaderSeenAt,
     Duration raceBeganAt,
+    Optional<Duration> firstRaceAt,
     boolean released,
     Optional<LeaderKey> lastLeader,
     int timeline,
@@ -58,6 +64,7 @@ public record EtcdMemory(
         now,
         now,
         now,
+        Optional.empty(),
         isReleasedByMatriarch(keys, Optional.empty()),
         keys.leader(),
         timeline(keys),
@@ -66,12 +73,11 @@ public record EtcdMemory(
         false);
   }
 
-  /** The memory after another read. */
-  public EtcdMemory afterRead(EtcdKeys newer, Duration now) {
+  /** The memory after another read. For {@code ttl}, see {@link #leaseExpiry}. */
+  public EtcdMemory afterRead(EtcdKeys newer, Duration now, Duration ttl) {
     var leaderSeen =
         newer.status().modified() != keys.status().modified()
-            || newer.leader().map(LeaderKey::created).stream()
-                .anyMatch(it -> lastLeader.filter(old -> old.created() == it).isEmpty())
+            || hasNewLeader(newer)
             || (keys.mode().isPaused()
                 && !newer.mode().isPaused()); // let a running primary reacquire the key
     var known = new HashMap<>(knownMembers);
@@ -88,12 +94,48 @@ public record EtcdMemory(
         now,
         leaderSeen ? now : leaderSeenAt,
         isSameRace ? raceBeganAt : now,
+        firstRaceAfter(newer, now, ttl),
         isReleasedByMatriarch(newer, lastLeader) || isReleasedByPatroni(newer, leaderSeen),
         newer.leader().or(() -> lastLeader),
         Math.max(timeline, timeline(newer)),
         known,
         failoverTimings,
         full);
+  }
+
+  private boolean hasNewLeader(EtcdKeys newer) {
+    return newer.leader().map(LeaderKey::created).stream()
+        .anyMatch(it -> lastLeader.filter(old -> old.created() == it).isEmpty());
+  }
+
+  private Optional<Duration> firstRaceAfter(EtcdKeys newer, Duration now, Duration ttl) {
+    var serves =
+        newer
+            .leader()
+            .map(it -> newer.members().get(new NodeId(it.name())))
+            .filter(it -> it.status().role().leads() && it.status().ready())
+            .isPresent();
+    // A leader that steps down names its successor in the same transaction as its last status.
+    var request = newer.failover();
+    var isRequested =
+        request.modified() != keys.failover().modified()
+            && request.modified() != newer.status().modified()
+            && request.value().filter(it -> !it.equals(FailoverKey.NONE)).isPresent();
+    if (serves || isRequested || newer.mode().isPaused()) {
+      return Optional.empty();
+    }
+    return hasNewLeader(newer)
+        ? Optional.of(Collections.min(List.of(deferringSince(ttl), now)))
+        : firstRaceAt;
+  }
+
+  /**
+   * From when a deferral to another member is counted. A member that takes the key and loses it
+   * without having served does not move that time.
+   */
+  public Duration deferringSince(Duration ttl) {
+    var free = released ? leaderSeenAt : leaseExpiry(ttl);
+    return firstRaceAt.orElse(Collections.max(List.of(free, raceBeganAt)));
   }
 
   public EtcdMemory with(int ofTimeline, FailoverSummary summary) {
@@ -104,7 +146,7 @@ public record EtcdMemory(
 
   /** A leader was seen through its failsafe request. */
   public EtcdMemory leaderSeen(Duration now) {
-    return with().leaderSeenAt(now).released(false).build();
+    return with().leaderSeenAt(now).firstRaceAt(Optional.empty()).released(false).build();
   }
 
   /** Why the last leader stepped down. Patroni gives no reason. */

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.etcd.state;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import java.time.Duration;
+import java.util.List;
 
 /** What a member does while the leader key is vacant. {@code because} is shown to operators. */
 public sealed interface RaceVerdict {
@@ -27,6 +28,12 @@ public sealed interface RaceVerdict {
 
   /** Get missing WAL from another member, and check again. */
   record Fetch(ElectionOrders.Fetch order) implements RaceVerdict {}
+
+  /**
+   * Fetch what can be fetched, and then campaign. The members with this WAL have not taken the key
+   * in time, and its loss is permitted.
+   */
+  record Overtake(List<ElectionOrders.Fetch> orders, Campaign then) implements RaceVerdict {}
 
   /** Query the other members' WAL positions. */
   record Ask() implements RaceVerdict {}

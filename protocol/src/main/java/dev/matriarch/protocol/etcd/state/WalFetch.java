@@ -1,9 +1,12 @@
 package dev.matriarch.protocol.etcd.state;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 
 /** Whether this member, as a candidate, is fetching WAL from another. */
 public sealed interface WalFetch {
@@ -11,8 +14,19 @@ public sealed interface WalFetch {
 
   record None() implements WalFetch {}
 
-  /** Without this WAL, the member could lack an acknowledged commit. */
+  /** Without this WAL, the member could lose more commits than the mode permits. */
   record ForProof(ElectionOrders.Fetch order) implements WalFetch {}
+
+  /**
+   * The fetches of {@link RaceVerdict.Overtake}, which end as those of a forced failover do.
+   *
+   * @param stalled the members from which a fetch has made no progress
+   */
+  record Overtaking(Optional<Forced> current, Set<NodeId> stalled) implements WalFetch {
+    public Overtaking {
+      stalled = OrderedCopy.set(stalled);
+    }
+  }
 
   /** A forced failover waits for members that have answered without a WAL position. */
   record AwaitingPositions(Duration until) implements WalFetch {}

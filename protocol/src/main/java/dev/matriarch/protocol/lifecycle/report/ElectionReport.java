@@ -11,6 +11,7 @@ import dev.matriarch.protocol.lifecycle.sync.ProofRules;
 import dev.matriarch.protocol.lifecycle.turn.NodeInvariants;
 import dev.matriarch.protocol.lifecycle.turn.NodeTurn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.node.WalFenceRules;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.Operation;
@@ -87,7 +88,16 @@ public record ElectionReport(
         node.postgres().generation(),
         node.data() instanceof KnownData.Disowned,
         node.readings().archivedTimeline(),
-        node.requests().releases());
+        node.requests().releases(),
+        followsSource());
+  }
+
+  /** PostgreSQL shows no upstream for a source that has only an archive. */
+  private boolean followsSource() {
+    var source = node.dynamic().standbyCluster().map(StandbyCluster::id);
+    return source.isPresent()
+        && instance instanceof Instance.Standby standby
+        && standby.upstream().or(node.walFence()::upstream).equals(source);
   }
 
   /**

@@ -194,7 +194,8 @@ class LeavingMachineTest {
                 it.generation(),
                 it.hasRemains(),
                 it.archivedTimeline(),
-                it.releases())));
+                it.releases(),
+                it.followsSource())));
   }
 
   /**
@@ -328,7 +329,8 @@ class LeavingMachineTest {
         it.generation(),
         it.hasRemains(),
         it.archivedTimeline(),
-        it.releases());
+        it.releases(),
+        it.followsSource());
   }
 
   @Test

@@ -101,7 +101,7 @@ public final class RollingRestartRules {
         .findFirst();
   }
 
-  private static Optional<String> healthProblem(ClusterReport cluster) {
+  static Optional<String> healthProblem(ClusterReport cluster) {
     if (cluster.leader().isEmpty()) {
       return Optional.of("the cluster has no leader");
     }

@@ -1,11 +1,15 @@
 package dev.matriarch.app.cli.pause;
 
 import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.cli.switchover.SwitchoverLosses;
 import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.ChangeCommand;
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.protocol.model.PlainText;
+import dev.matriarch.protocol.operator.AbsenceRules;
 import dev.matriarch.protocol.response.ClusterReport.Member;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,7 +29,8 @@ public final class MaintenanceCommand extends ChangeCommand {
 
   enum Mode {
     on,
-    off
+    off,
+    check
   }
 
   @Option(names = "--no-wait", description = "Do not wait until the member has applied the change.")
@@ -51,10 +56,11 @@ public final class MaintenanceCommand extends ChangeCommand {
 
   @Parameters(
       index = "1",
-      paramLabel = "on|off",
+      paramLabel = "on|off|check",
       description =
-          "on: the agent stops managing PostgreSQL on this member. off: the agent manages it"
-              + " again.")
+          "on: the agent stops managing PostgreSQL on this member. off: the agent manages it again."
+              + " check: change nothing, and fail unless the cluster is healthy and can spare this"
+              + " member. It waits only with --timeout.")
   private Mode mode = Mode.on;
 
   @Override
@@ -62,9 +68,16 @@ public final class MaintenanceCommand extends ChangeCommand {
     if (drains && (mode == Mode.off || atOnce)) {
       throw new CliFailure("--drain cannot be used with off or --no-wait");
     }
+    if (mode == Mode.check && (drains || atOnce)) {
+      throw new CliFailure("check cannot be used with --drain or --no-wait");
+    }
     var limit = timeout.map(Waiting::timeout);
     try (var agents = agents()) {
       var waiting = new Waiting(out(), limit, agents);
+      if (mode == Mode.check) {
+        check(agents, waiting);
+        return 0;
+      }
       var member = member(agents);
       if (mode == Mode.on && member.leads()) {
         throw new CliFailure("%s is the leader. Run `matriarch switchover` first.".formatted(name));
@@ -97,6 +110,32 @@ public final class MaintenanceCommand extends ChangeCommand {
     return 0;
   }
 
+  private void check(AgentClient agents, Waiting waiting) {
+    if (waiting.limit().isPresent()) {
+      waiting.until(() -> obstacle(agents));
+    } else {
+      obstacle(agents)
+          .ifPresent(it -> {
+            throw new CliFailure(it);
+          });
+    }
+    var member = member(agents);
+    var losses = member.leads() ? SwitchoverLosses.warnings(agents, member) : List.<String>of();
+    if (!losses.isEmpty()) {
+      throw new CliFailure(
+          "%s. To accept that, run `matriarch switchover`."
+              .formatted(PlainText.line(String.join("; ", losses))));
+    }
+    out()
+        .printf("The cluster can spare %s%s.%n", name, member.leads() ? " after a switchover" : "");
+  }
+
+  private Optional<String> obstacle(AgentClient agents) {
+    var cluster = agents.cluster();
+    var slots = cluster.leader().map(agents::slots).orElse(List.of());
+    return AbsenceRules.obstacle(cluster, slots, member(cluster.members()));
+  }
+
   private String remaining(int clients) {
     return "%s. Before you stop its host, run `matriarch maintenance %s on --drain`."
         .formatted(Drain.text(name, clients), name);
@@ -117,7 +156,10 @@ public final class MaintenanceCommand extends ChangeCommand {
   }
 
   private Member member(AgentClient agents) {
-    var all = agents.cluster().members();
+    return member(agents.cluster().members());
+  }
+
+  private Member member(List<Member> all) {
     return all.stream()
         .filter(it -> it.name().equals(name))
         .findFirst()

@@ -18,7 +18,8 @@ public final class SwitchoverLosses {
     warnings(agents, leader).forEach(it -> out.println("Warning: " + PlainText.line(it)));
   }
 
-  private static List<String> warnings(AgentClient agents, ClusterReport.Member leader) {
+  /** Sentences for the operator; also if the leader could not be checked. */
+  public static List<String> warnings(AgentClient agents, ClusterReport.Member leader) {
     try {
       var reply =
           agents.post(

@@ -54,7 +54,7 @@ YAML
 play() {
   env -i PATH="$PATH" HOME="$controller" LC_ALL=C.UTF-8 ANSIBLE_CONFIG="$controller/ansible.cfg" ANSIBLE_PIPELINING=1 ANSIBLE_DISPLAY_SKIPPED_HOSTS=0 \
     ansible-playbook -i "$controller/inventory.yml" --private-key "$controller/key" \
-    --ssh-common-args "-F none -o IdentitiesOnly=yes -o UserKnownHostsFile=$controller/known_hosts" "$@" "$files/../ansible/site.yml" 2>&1 |
+    --ssh-common-args "-F none -o IdentitiesOnly=yes -o UserKnownHostsFile=$controller/known_hosts" "$@" "$files/../ansible/${playbook:-site.yml}" 2>&1 |
     tee "$controller/output"
 }
 

@@ -27,3 +27,9 @@ matriarch_haproxy_mark: "# Written by Ansible for the Matriarch cluster {{ hostv
 matriarch_session: "{{ matriarch_local | matriarch_connect_params }}"
 matriarch_leader_session: "{{ matriarch_session | combine({'target_session_attrs': 'read-write'}) }}"
 matriarch_exporter_role: matriarch_exporter
+
+# For patch.yml: the hosts' work, in its order.
+matriarch_patch_round: "{{ matriarch_present | map('extract', hostvars, 'matriarch_patch') | select('defined') | sort(attribute='turn') }}"
+matriarch_patch_check: [matriarch, maintenance, "{{ matriarch_name }}", check, --timeout, "{{ matriarch_timeout }}"]
+matriarch_patch_reboots: "{{ matriarch_patch_installed.stdout_lines | select('match', 'reboot ') | list | length > 0 }}"
+matriarch_patch_mark: /var/lib/matriarch-patching

@@ -89,6 +89,10 @@ class UnconfirmedCommitsTest {
   void theLeaderHandsOver() throws SQLException {
     try (var scene = new Scene()) {
       var mark = scene.leader.logMark();
+      // Until the leader knows why no standby streams, it refuses this command too.
+      scene.await(
+          "the alarm",
+          () -> scene.leader.rest().get("/cluster").body().contains("primary_unreachable"));
       var successor = cluster.others(scene.leader).getFirst().name();
       var _ = scene.leader.terminal("failover", "--candidate", successor, "--force").run();
       assertThat(scene.leader.logSince(mark)).anyMatch(it -> it.contains("stepping down"));

@@ -8,8 +8,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Limits the file with PostgreSQL's output, which shares its disk with the voter state. Its writer
- * outlives the agent and never reopens it, so it is copied and truncated.
+ * The last limit for the file with PostgreSQL's output, which shares its disk with the voter state.
+ * The guardian's writer rotates it at a smaller size, unless that was started by version 0.6.0 or
+ * could not fork. Such a writer never reopens the file, so it is copied and truncated, which can
+ * lose lines.
  */
 public record LogRotation(Path controlDir) {
 

@@ -2,8 +2,10 @@ package dev.matriarch.postgres;
 
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.conf.HostBoundParameters;
 import dev.matriarch.postgres.conf.HostSizing;
+import dev.matriarch.postgres.conf.StatementLogging;
 import dev.matriarch.postgres.connection.PgConnection;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.protocol.settings.Collations;
@@ -97,6 +99,7 @@ public record ProfileQuery(PostgresHost host) {
     // A ConfigurationReview checks those that the agent sets.
     var exempt = new HashSet<>(EffectiveParameters.of(dynamic, host.settings(), "").keySet());
     exempt.addAll(new HostSizing(host.agent(), dynamic).parameters().keySet());
+    exempt.addAll(StatementLogging.defaults(ConfLocation.of(host.settings())).keySet());
     var keys = host.settings().serverKeys().over(dynamic.serverKeys());
     exempt.addAll(keys.parameterNames());
     Stream.of(ServerKeys.HBA, ServerKeys.IDENT).filter(keys::dependsOnRole).forEach(exempt::add);

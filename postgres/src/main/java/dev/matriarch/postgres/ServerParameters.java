@@ -12,6 +12,7 @@ import dev.matriarch.postgres.conf.RepositoryFeed;
 import dev.matriarch.postgres.conf.RestoreCommandSetting;
 import dev.matriarch.postgres.conf.SettingLookup;
 import dev.matriarch.postgres.conf.StandbyLimits;
+import dev.matriarch.postgres.conf.StatementLogging;
 import dev.matriarch.postgres.conf.SynchronizedSlots;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.file.SyncSettingFile;
@@ -115,6 +116,7 @@ record ServerParameters(
             parameters.putIfAbsent(name, value);
           }
         });
+    StatementLogging.defaults(conf.place()).forEach(parameters::putIfAbsent);
     syncSetting
         .forConfiguration()
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));

@@ -36,6 +36,7 @@ record GeneratedConf(Map<String, String> parameters) {
           "hot_standby",
           "ident_file",
           "listen_addresses",
+          "log_min_error_statement",
           "port",
           "primary_conninfo",
           "primary_slot_name",

@@ -26,14 +26,11 @@ public interface DataOrigin {
 
     @Override
     public Map<String, ?> dynamic(List<String> hba) {
+      // Red Hat's initdb turns the collector on, which then writes into the data directory.
+      var parameters =
+          new TreeMap<>(Map.of("logging_collector", "off", "max_connections", MAX_CONNECTIONS));
       return Map.of(
-          "postgresql",
-          new TreeMap<>(
-              Map.of(
-                  "host_percent",
-                  percent(),
-                  "parameters",
-                  Map.of("max_connections", MAX_CONNECTIONS))));
+          "postgresql", new TreeMap<>(Map.of("host_percent", percent(), "parameters", parameters)));
     }
 
     @Override

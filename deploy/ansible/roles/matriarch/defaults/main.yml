@@ -25,3 +25,6 @@ matriarch_timeout: 1800
 matriarch_roles: null
 matriarch_databases: null
 matriarch_access: null
+
+matriarch_exporter: null
+matriarch_exporter_address: "{{ matriarch_address }}"

@@ -27,6 +27,8 @@ matriarch_haproxy_mark: "# Written by Ansible for the Matriarch cluster {{ hostv
 matriarch_session: "{{ matriarch_local | matriarch_connect_params }}"
 matriarch_leader_session: "{{ matriarch_session | combine({'target_session_attrs': 'read-write'}) }}"
 matriarch_exporter_role: matriarch_exporter
+matriarch_exporter_host: "{{ matriarch_exporter_address | trim('[]') }}"
+matriarch_exporter_endpoint: "{{ '[' ~ matriarch_exporter_host ~ ']' if ':' in matriarch_exporter_host else matriarch_exporter_host }}:9187"
 
 # For patch.yml: the hosts' work, in its order.
 matriarch_patch_round: "{{ matriarch_present | map('extract', hostvars, 'matriarch_patch') | select('defined') | sort(attribute='turn') }}"

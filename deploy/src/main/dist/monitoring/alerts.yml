@@ -146,6 +146,18 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: the {{ $labels.volume }} volume of {{ $labels.name }} will be full within 6 hours"
           manual: operation/troubleshooting.md#disk-full
+      - alert: MatriarchConnectionsHigh
+        # From postgres_exporter, which cannot log in once all are used. The agent then reports "overloaded". Only PostgreSQL 16 and later have the last setting.
+        expr: >-
+          sum by (scope, name) (pg_stat_database_numbackends{job="matriarch-postgres"})
+          / max by (scope, name) (pg_settings_max_connections{job="matriarch-postgres"} - pg_settings_superuser_reserved_connections
+            - (pg_settings_reserved_connections or 0 * pg_settings_max_connections)) > 0.8
+          unless on (scope, name) matriarch:condition{code="overloaded"}
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: {{ $value | humanizePercentage }} of the connections of {{ $labels.name }} are in use"
+          manual: production/monitoring.md#database-metrics
       - alert: MatriarchReplicaBehind
         expr: >-
           max by (scope) (patroni_xlog_location) - on (scope) group_right () (patroni_xlog_received_location > 0) > 268435456

@@ -101,6 +101,28 @@ final class PrintConfigTest {
   }
 
   @Test
+  void prometheusGetsAnExporterForEachServerOnRequest() throws Exception {
+    var without = run(CLUSTER, "prometheus").out();
+    var text = run(CLUSTER.replace("127.0.0.2", "::2"), "prometheus --exporter").out();
+
+    assertThat(without).doesNotContain("9187");
+    assertThat(text)
+        .isEqualTo(
+            without
+                + """
+                  - job_name: matriarch-postgres
+                    scrape_interval: 30s
+                    static_configs:
+                      - targets: ['127.0.0.1:9187']
+                        labels: {scope: 'main', name: 'db1'}
+                      - targets: ['[::2]:9187']
+                        labels: {scope: 'main', name: 'db2'}
+                """);
+    accepts("promtool check config --syntax-only", text);
+    refused(CLUSTER, "haproxy --exporter", "requires prometheus");
+  }
+
+  @Test
   void anIncompleteOrInvalidFileIsNotPrinted() throws IOException {
     refused(CLUSTER.replaceFirst("api_url", "x"), "prometheus", "db1 is unreachable");
     refused(CLUSTER.replace("db1", "db 1"), "haproxy", "cannot be used in haproxy.cfg");

@@ -139,6 +139,7 @@ class MonitoringTest {
         "rules",
         "src/test/resources/monitoring/alerts-test.yml",
         "src/test/resources/monitoring/condition-alerts-test.yml",
+        "src/test/resources/monitoring/connection-alerts-test.yml",
         "src/test/resources/monitoring/event-alerts-test.yml",
         "src/test/resources/monitoring/restore-alerts-test.yml");
   }

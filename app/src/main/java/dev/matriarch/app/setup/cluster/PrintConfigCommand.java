@@ -18,6 +18,8 @@ import picocli.CommandLine.Parameters;
     name = "print-config",
     description = "Print the configuration of HAProxy or Prometheus for the current members.")
 public final class PrintConfigCommand extends ClusterCommand {
+  private static final int EXPORTER_PORT = 9187;
+
   private enum Program {
     HAPROXY,
     PROMETHEUS
@@ -33,6 +35,11 @@ public final class PrintConfigCommand extends ClusterCommand {
           "For haproxy: the port of the members' PgBouncers (default: that of pgbouncer.socket).")
   private Optional<Integer> pgbouncer = Optional.empty();
 
+  @Option(
+      names = "--exporter",
+      description = "For prometheus: also scrape postgres_exporter on the members' port 9187.")
+  private boolean withExporter;
+
   @Mixin private final HaproxyBind.Choice bind = new HaproxyBind.Choice();
 
   @Override
@@ -42,6 +49,9 @@ public final class PrintConfigCommand extends ClusterCommand {
     }
     if (pgbouncer.filter(it -> program != Program.HAPROXY || it < 1 || it > 65_535).isPresent()) {
       throw new CliFailure("--pgbouncer requires haproxy, and a port from 1 to 65535");
+    }
+    if (withExporter && program != Program.PROMETHEUS) {
+      throw new CliFailure("--exporter requires prometheus");
     }
     try (var agents = agents()) {
       var cluster = agents.cluster();
@@ -58,7 +68,9 @@ public final class PrintConfigCommand extends ClusterCommand {
           .print(
               switch (program) {
                 case HAPROXY -> haproxy(members, agents);
-                case PROMETHEUS -> prometheus(cluster.scope(), members);
+                case PROMETHEUS ->
+                    prometheus(cluster.scope(), members)
+                        + (withExporter ? exporterJob(cluster.scope(), members) : "");
               });
       out().flush();
     }
@@ -123,6 +135,28 @@ public final class PrintConfigCommand extends ClusterCommand {
                   quoted(scope),
                   quoted(member.name()),
                   usesHttps(member) ? ", __scheme__: https" : ""));
+    }
+    return text.toString();
+  }
+
+  /** Each scrape measures all databases, so it is less frequent than the agents'. */
+  private static String exporterJob(String scope, List<ClusterReport.Member> members) {
+    var text =
+        new StringBuilder(
+            """
+              - job_name: matriarch-postgres
+                scrape_interval: 30s
+                static_configs:
+            """);
+    for (var member : members) {
+      member
+          .postgres()
+          .map(it -> new Endpoint(it.host(), EXPORTER_PORT))
+          .ifPresent(it ->
+              text.append("      - targets: [%s]\n".formatted(quoted(it.format())))
+                  .append(
+                      "        labels: {scope: %s, name: %s}\n"
+                          .formatted(quoted(scope), quoted(member.name()))));
     }
     return text.toString();
   }

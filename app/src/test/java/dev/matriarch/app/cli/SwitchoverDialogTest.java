@@ -275,13 +275,15 @@ final class SwitchoverDialogTest {
       delimiter = '|',
       textBlock =
           """
-          true  | db2 | 0 | Successfully switched over to "db2"
-          false | db2 | 0 | Successfully switched over to "db2"
-          true  | db1 | 1 | no other member was promoted. See the log of db1
-          false | db1 | 1 | Switchover status unknown after 20 seconds
+          true  | db2 | hand-over | 0 | Successfully switched over to "db2"
+          false | db2 | hand-over | 0 | Successfully switched over to "db2"
+          true  | db2 | fail-over | 1 | db2 was promoted in a failover
+          true  | db1 | fail-over | 1 | no other member was promoted. See the log of db1
+          false | db1 | fail-over | 1 | Switchover status unknown after 20 seconds
           """)
   void aSwitchoverThatOutlastsItsAnswerIsFollowed(
-      boolean isReported, String leader, int status, String result) throws IOException {
+      boolean isReported, String leader, String kind, int status, String result)
+      throws IOException {
     var cluster =
         """
         {"scope": "main", "conditions": [%s], "members": [
@@ -290,10 +292,12 @@ final class SwitchoverDialogTest {
         """;
     var text = "db1: the switchover to db2 is waiting for a checkpoint";
     var note =
-        "{\"code\": \"procedure_running\", \"severity\": \"note\", \"text\": \"%s\"}"
+        "{\"code\": \"procedure_running\", \"severity\": \"note\", \"subject\": \"switchover\", \"text\": \"%s\"}"
             .formatted(text);
     var before = cluster.formatted("", "leader", "replica");
-    var unknown = "503 " + OperatorAnswer.unknown("switchover", Duration.ofSeconds(20)).text();
+    var unknown =
+        "503 [no_result_yet] "
+            + OperatorAnswer.unknown("switchover", Duration.ofSeconds(20)).text();
     try (var slow =
         RecordedAgent.start(
             Map.of(
@@ -301,6 +305,8 @@ final class SwitchoverDialogTest {
                 before,
                 "/patroni",
                 Golden.read("patroni.json"),
+                "/failovers",
+                "[{\"to\": \"%s\", \"kind\": \"%s\"}]".formatted(leader, kind),
                 "/switchover",
                 unknown))) {
       slow.after(

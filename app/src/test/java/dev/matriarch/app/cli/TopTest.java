@@ -14,6 +14,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code top} in a terminal that {@code script} makes, and without one. */
 class TopTest {
+  private static final String IN_PROGRESS =
+      """
+      {"code": "procedure_running", "severity": "note", "subject": "switchover", "text": "slow"}
+      """;
+
   private static final String PICTURE =
       """
       event: cluster
@@ -31,7 +36,7 @@ class TopTest {
   }
 
   /**
-   * The keys select the second member, request a switchover and a restart, confirm each, and quit.
+   * The keys select the second member, request a slow switchover and a restart, confirm each, and quit.
    */
   @Test
   void anOrderIsConfirmedAndTheTerminalIsLeftAsItWas(@TempDir Path folder) throws Exception {
@@ -39,9 +44,12 @@ class TopTest {
         RecordedAgent.start(
             Map.of(
                 "/events", PICTURE,
-                "/cluster", "{\"members\": [], \"scope\": \"main\"}",
-                "POST /switchover", "200 Successfully switched over",
+                "/cluster", cluster("db1", ""),
+                "/patroni", Golden.read("patroni.json"),
+                "POST /switchover", "503 [no_result_yet] Switchover status unknown",
                 "POST /restart", "503 the member has a different role"))) {
+      agent.after("/switchover", Map.of("/cluster", cluster("db2", "")));
+      agent.meanwhile(cluster("db1", IN_PROGRESS), cluster("db1", IN_PROGRESS));
       var screen = folder.resolve("screen");
       var shell =
           "stty -g; '%s/bin/java' -cp '%s' dev.matriarch.app.Matriarch top --url %s; stty -g"
@@ -94,6 +102,13 @@ class TopTest {
       assertThat(settings).hasSize(2);
       assertThat(settings.getFirst()).isEqualTo(settings.getLast());
     }
+  }
+
+  private static String cluster(String leader, String condition) {
+    return """
+    {"scope": "main", "conditions": [%s], "members": [
+      {"name": "%s", "role": "leader", "state": "running", "host": "h", "api_url": "http://AGENT"}]}
+    """.formatted(condition, leader);
   }
 
   private static void await(Path screen, String text) throws IOException {

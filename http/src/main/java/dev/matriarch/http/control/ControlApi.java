@@ -6,11 +6,14 @@ import dev.matriarch.config.dynamic.RequestJson;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
+import dev.matriarch.protocol.condition.Condition;
+import dev.matriarch.protocol.condition.SwitchoverNote;
 import dev.matriarch.protocol.etcd.state.FailsafeAnswer;
 import dev.matriarch.protocol.mode.Mode;
 import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.RefusalCode;
 import dev.matriarch.protocol.operator.SitePolicy;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
@@ -30,6 +33,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -368,14 +372,17 @@ public final class ControlApi {
         .apply(request)
         .thenApply(it -> {
           var answer = form.apply(it);
-          return it.code().map(answer::withRefusal).orElse(answer);
+          return it.result() == OperatorAnswer.Result.UNKNOWN
+              ? answer.withRefusal(RefusalCode.NO_RESULT_YET.text())
+              : it.code().map(answer::withRefusal).orElse(answer);
         })
         .exceptionally(failure -> {
           LOG.warn("no response to request {}", request, failure);
           return Answer.text(
-              503,
-              "the request received no response, so its outcome is unknown. Check the logs of the"
-                  + " agents.");
+                  503,
+                  "the request received no response, so its outcome is unknown. Check the logs of"
+                      + " the agents.")
+              .withRefusal(RefusalCode.NO_RESULT_YET.text());
         });
   }
 
@@ -430,7 +437,24 @@ public final class ControlApi {
     }
     return ask(
         new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean(), chosenOn),
-        ControlApi::plain);
+        this::withProgress);
+  }
+
+  /**
+   * A slow switchover is answered before its end: if the request timed out instead, patronictl
+   * would order another one through etcd.
+   */
+  private Answer withProgress(OperatorAnswer answer) {
+    var progress =
+        sources.views().get().stream()
+            .filter(_ -> answer.result() == OperatorAnswer.Result.UNKNOWN)
+            .flatMap(view ->
+                view.allMembers().stream().flatMap(it -> view.statusIfReachable(it).stream()))
+            .flatMap(it -> it.conditions().orElse(List.of()).stream())
+            .filter(SwitchoverNote::matches)
+            .map(Condition::text)
+            .findFirst();
+    return plain(answer.withNote(progress));
   }
 
   private Mode mode() {

@@ -1,6 +1,7 @@
 package dev.matriarch.http.page;
 
 import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.TlsOffer;
 import java.util.List;
 import java.util.Optional;
@@ -69,6 +70,7 @@ public final class PageApi {
     return response
         .addHeader(RawHeader.create("Access-Control-Allow-Origin", origin))
         .addHeader(RawHeader.create("Access-Control-Allow-Credentials", "true"))
+        .addHeader(RawHeader.create("Access-Control-Expose-Headers", Answer.REFUSAL_HEADER))
         .addHeader(RawHeader.create("Vary", "Origin"));
   }
 

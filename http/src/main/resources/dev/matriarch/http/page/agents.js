@@ -62,5 +62,5 @@ export async function send(agent, [method, path, body, query = {}], { reason, ti
     credentials: 'include',
     signal: timeoutMs ? AbortSignal.timeout(timeoutMs) : undefined,
   });
-  return { status: response.status, text: await response.text() };
+  return { status: response.status, text: await response.text(), code: response.headers.get('X-Matriarch-Refusal') };
 }

@@ -2,6 +2,7 @@
 import { agentOf, basic, logIn, logOut, root, send } from './agents.js';
 import { changed, diff, merged, write } from './diff.js';
 import { el, focusOf, pageLink, show } from './dom.js';
+import { followSwitchover } from './switchover.js';
 
 const MESSAGE_MS = 30_000;
 const REACH_MS = 5000;
@@ -37,6 +38,7 @@ const ORDERS = {
       go: 'Switch over',
       call: (form) => ['POST', 'switchover', { leader, candidate: member ?? form.get('candidate') }],
       nextLeader: (form) => member ?? form.get('candidate'),
+      follow: (live, answer, onProgress) => followSwitchover(live, leader, answer, onProgress),
     };
   },
   restart: (picture, { member }) => ({
@@ -253,7 +255,8 @@ function ask(order, live, obstacle) {
     }
     show(close, 'Close');
     show(progress, 'The request was sent. Closing this dialog does not cancel it.');
-    const answer = await send(agent, call, { reason: data.get('reason'), authorization }).catch(() => undefined);
+    const first = await send(agent, call, { reason: data.get('reason'), authorization }).catch(() => undefined);
+    const answer = first?.code === 'no_result_yet' && order.follow ? await order.follow(live, first, (it) => show(progress, it)) : first;
     show(progress);
     if (!answer) {
       return 'The agent did not respond, so the outcome is unknown. Check the cluster state before you try again.';
@@ -267,7 +270,7 @@ function ask(order, live, obstacle) {
       return explain(answer, agent, data);
     }
     if (!order.next) {
-      saySuccess(live, call[1] === 'config' ? 'The configuration was changed.' : answer.text, order.nextLeader?.(data) ?? live.picture.lease.holder);
+      saySuccess(live, call[1] === 'config' ? 'The configuration was changed.' : answer.text, answer.leader ?? order.nextLeader?.(data) ?? live.picture.lease.holder);
     }
     if (isOpen()) {
       order.next ? ask(order.next(answer.text), live, obstacle) : dialog.close();

@@ -15,6 +15,7 @@ import dev.matriarch.http.RestServer;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.condition.SwitchoverNote;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
@@ -394,6 +395,21 @@ class ControlApiTest {
       assertThat(answer.headers()).containsEntry("X-Matriarch-Refusal", "try_again");
       assertThat(text(answer)).isEqualTo(outcome.text());
     }
+  }
+
+  @Test
+  void aSwitchoverThatIsStillRunningSaysSoInAHeaderAndAfterPatronisText() {
+    outcome = OperatorAnswer.unknown("switchover", Duration.ofSeconds(20));
+    var note = SwitchoverNote.of("switchover", Views.DB1, "waiting for a checkpoint");
+    var view = Views.leader().reporting(note).view();
+    var api = new ControlApi(LiveServer.sources(() -> Optional.of(view), this::ask));
+
+    var answer =
+        api.answer("POST", "/switchover", "", "{\"leader\": \"db2\"}").toCompletableFuture().join();
+
+    assertThat(answer.status()).isEqualTo(503);
+    assertThat(answer.headers()).containsEntry("X-Matriarch-Refusal", "no_result_yet");
+    assertThat(text(answer)).isEqualTo(outcome.text() + "; " + note.text());
   }
 
   private static String call(int port, String header) throws Exception {

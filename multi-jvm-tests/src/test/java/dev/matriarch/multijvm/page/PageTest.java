@@ -190,6 +190,40 @@ class PageTest {
   }
 
   @Test
+  void aSwitchoverThatOutlastsItsAnswerIsFollowedToItsEnd() {
+    logIn();
+    var checkpointer =
+        Long.parseLong(
+            leader
+                .query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+                .getFirst());
+    browser.click("#switchover-" + awaitCandidate(standby));
+    OsProcess.signal("STOP", checkpointer);
+    try {
+      browser.click(GO);
+      cluster.await(
+          "the progress in the dialog, after the agent's answer at 50 s",
+          TestCluster.TIMEOUT.multipliedBy(2),
+          () -> browser.text("dialog").contains("is waiting for a checkpoint"));
+      assertThat(browser.text(TROUBLE)).isEmpty();
+    } finally {
+      OsProcess.signal("CONT", checkpointer);
+    }
+    browser.awaitText("#said", standby + " is now the leader");
+  }
+
+  @Test
+  void aLeaderThatHasNotReadTheRepositoryYetIsNotShownAsWithoutBackups() {
+    var shown =
+        browser.value(
+            """
+            import('./backups.js').then(({ backups }) =>
+              backups({ takes_backups: true, cluster: { members: [{ role: 'leader' }] } })[0].textContent)
+            """);
+    assertThat(shown.asText()).contains("unknown");
+  }
+
+  @Test
   void aStandbysRestartIsRefusedOnceItIsTheLeader() {
     logIn();
     var started = standby.query(STARTED);

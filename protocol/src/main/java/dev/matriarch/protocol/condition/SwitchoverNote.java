@@ -1,12 +1,10 @@
 package dev.matriarch.protocol.condition;
 
 import dev.matriarch.protocol.model.NodeId;
-import java.util.regex.Pattern;
 
 /** The condition by which an agent shows that its switchover or failover has not ended yet. */
 public final class SwitchoverNote {
   private static final String SUBJECT = "switchover";
-  private static final Pattern TEXT = Pattern.compile("the (switchover|failover) to ");
 
   private SwitchoverNote() {}
 
@@ -18,11 +16,10 @@ public final class SwitchoverNote {
   }
 
   public static boolean matches(Condition condition) {
-    return condition.has(ConditionCode.PROCEDURE_RUNNING) && condition.subject().equals(SUBJECT);
+    return matches(condition.code(), condition.subject());
   }
 
-  /** By the text, because the REST API shows no subject. */
-  public static boolean matches(String code, String text) {
-    return code.equals(ConditionCode.PROCEDURE_RUNNING.text()) && TEXT.matcher(text).find();
+  public static boolean matches(String code, String subject) {
+    return code.equals(ConditionCode.PROCEDURE_RUNNING.text()) && subject.equals(SUBJECT);
   }
 }

@@ -18,8 +18,6 @@ public record OperatorAnswer(Result result, String text, Optional<String> code) 
   /** Patroni's text, which notes may follow. */
   public static final String RESTARTED = "restarted successfully";
 
-  private static final String STATUS_UNKNOWN = " status unknown after ";
-
   private static final Duration PATIENCE_AT_LEAST = Duration.ofSeconds(20);
 
   public OperatorAnswer(Result result, String text) {
@@ -94,13 +92,8 @@ public record OperatorAnswer(Result result, String text, Optional<String> code) 
   public static OperatorAnswer unknown(String what, Duration waited) {
     return new OperatorAnswer(
         Result.UNKNOWN,
-        ("%s" + STATUS_UNKNOWN + "%d seconds; operation may still be in progress")
+        "%s status unknown after %d seconds; operation may still be in progress"
             .formatted(SwitchoverRequest.Kind.capital(what), waited.toSeconds()));
-  }
-
-  /** Whether this is the text of {@link #unknown}, which has the HTTP status of a failure. */
-  public static boolean isUnknown(String text) {
-    return text.contains(STATUS_UNKNOWN);
   }
 
   /** How long an operator waits for an answer. */

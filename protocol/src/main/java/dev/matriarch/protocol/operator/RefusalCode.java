@@ -11,7 +11,10 @@ public enum RefusalCode {
   CLONE_IN_PROGRESS,
 
   /** The same request to the current leader may succeed in a moment. */
-  TRY_AGAIN;
+  TRY_AGAIN,
+
+  /** The answer came before the result, with the HTTP status of a failure. */
+  NO_RESULT_YET;
 
   /** The released name. */
   public String text() {

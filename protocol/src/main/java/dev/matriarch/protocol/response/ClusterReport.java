@@ -179,7 +179,7 @@ public record ClusterReport(
   /** What a switchover or failover that takes long is doing. */
   public Optional<String> switchoverInProgress() {
     return conditions.orElse(List.of()).stream()
-        .filter(it -> SwitchoverNote.matches(it.code(), it.text()))
+        .filter(it -> SwitchoverNote.matches(it.code(), it.subject().orElse("")))
         .map(ConditionReport::text)
         .findFirst();
   }

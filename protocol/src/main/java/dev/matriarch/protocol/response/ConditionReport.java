@@ -10,6 +10,7 @@ public record ConditionReport(
     String code,
     String severity,
     Optional<String> member,
+    Optional<String> subject,
     String text,
     Optional<String> advice,
     Optional<String> since) {
@@ -18,6 +19,7 @@ public record ConditionReport(
         condition.code(),
         condition.severity().text(),
         condition.member().map(NodeId::value),
+        Optional.of(condition.subject()).filter(it -> !it.isEmpty()),
         condition.text(),
         condition.advice(),
         condition.since().map(it -> Instant.ofEpochSecond(it).toString()));

@@ -1,6 +1,7 @@
 package dev.matriarch.app.cli.top;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.app.cli.restart.SlowSwitchover;
 import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.AgentClient.Reply;
 import dev.matriarch.app.client.CliFailure;
@@ -9,7 +10,11 @@ import dev.matriarch.app.client.TargetCluster;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.http.status.Overview;
 import dev.matriarch.protocol.mode.Mode;
+import dev.matriarch.protocol.operator.RefusalCode;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.response.ClusterReport;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +91,9 @@ final class TopActions {
     try {
       var _ = agents.cluster(); // finds a reachable agent for the request
       var reply = order.send().get();
+      if (reply.isRefusedWith(RefusalCode.NO_RESULT_YET)) {
+        return reply.text();
+      }
       return reply.status() < 300
           ? "done: " + reply.text().lines().findFirst().orElse("")
           : "rejected: %s (status %d)".formatted(reply.text(), reply.status());
@@ -103,11 +111,16 @@ final class TopActions {
     return Optional.of(
         new Order(
             "Switch over to %s, demoting %s?".formatted(member, leader),
-            () ->
-                agents.post(
-                    Optional.empty(),
-                    "/switchover",
-                    Map.of("leader", leader, "candidate", member))));
+            () -> switchOver(leader, member)));
+  }
+
+  /** The screen shows the progress among the conditions. */
+  private Reply switchOver(String leader, String member) {
+    var reply =
+        agents.post(Optional.empty(), "/switchover", Map.of("leader", leader, "candidate", member));
+    var silent = new PrintWriter(Writer.nullWriter());
+    return new SlowSwitchover(agents, Kind.SWITCHOVER, Optional.of(leader), silent)
+        .outcome(reply, Optional.of(member));
   }
 
   /** A standby may become the leader while the question is shown. */

@@ -56,10 +56,14 @@ public final class Overview {
     all.put("explain", ExplanationText.members(Explanation.of(view, snapshot.limits(), now)));
     all.put("lease", lease(snapshot));
     all.put("disks", disks(view));
-    view.record().ifPresent(it -> addRecord(all, it));
     view.record()
         .filter(ClusterRecord::usesEtcd)
         .ifPresent(_ -> all.put("etcd_agents", agents(view)));
+    view.record()
+        .ifPresent(it -> {
+          all.put("takes_backups", view.settings().backup().isPresent() && !it.followsSource());
+          addRecord(all, it);
+        });
     var failovers = FailoverJson.of(view);
     // The web UI has no table of causes of its own.
     for (var row : failovers) {

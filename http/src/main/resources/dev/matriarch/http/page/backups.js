@@ -18,15 +18,18 @@ function row({ label, type, finished_at: finished }) {
     el('td', {}, label));
 }
 
-/** @param {Member[]} members */
-export function backups(members) {
+/**
+ * A new leader reports nothing until it has a standby and has read the repository.
+ * @param {{ takes_backups?: boolean, cluster: { members: Member[] } }} picture
+ */
+export function backups({ takes_backups: takesBackups, cluster: { members } }) {
   const leader = members.find((it) => it.role.endsWith('leader'));
   const { text, recent = [] } = leader?.backup ?? {};
-  if (leader && !text) {
-    return [el('p', { class: 'quiet' }, 'The leader reports no backups.')];
+  if (!text && takesBackups === false) {
+    return [el('p', { class: 'quiet' }, 'The agents of this cluster take no backups.')];
   }
   return [
-    el('p', { class: 'backup' }, text ? `${text}.` : 'The backups are unknown while there is no leader.'),
+    el('p', { class: 'backup' }, text ? `${text}.` : 'The backups are unknown until a leader has read the repository.'),
     recent.length > 0 && el('table', {},
       el('thead', {}, el('tr', {}, ['Finished', 'Type', 'Backup'].map((it) => el('th', { scope: 'col' }, it)))),
       el('tbody', {}, recent.map(row))),

@@ -65,7 +65,7 @@ function draw(picture) {
     (picture.settings || picture.tls === 'required') && button('settings', 'Configuration …'));
   showMessage(live);
   show(at('members'), ...members(picture));
-  show(at('backups'), ...backups(cluster.members));
+  show(at('backups'), ...backups(picture));
   show(at('failovers'), ...failovers(picture));
   show(at('facts'), ...facts(picture));
 }

@@ -67,6 +67,17 @@ class OverviewTest {
   }
 
   @Test
+  void aClusterTakesBackupsAlsoWhileItsLeaderReportsNone() {
+    var view = Views.replica().backup(BackupStatusTest.DAMAGED).view();
+    assertThat(view.leader().flatMap(view::statusIfReachable).orElseThrow().backup()).isEmpty();
+
+    assertThat(Overview.of(Views.IDENTITY, view, Views.LEASE_END))
+        .containsEntry("takes_backups", true);
+    assertThat(Overview.of(Views.IDENTITY, Views.replica().view(), Views.LEASE_END))
+        .containsEntry("takes_backups", false);
+  }
+
+  @Test
   void theLeaderOfAPausedClusterIsRedWhilePostgresIsDown() {
     var health = health(Views.leader().pause().state(PgState.CRASHED).picture().orElseThrow());
     assertThat(health.path("headline").asText()).isEqualTo("Writes are failing");

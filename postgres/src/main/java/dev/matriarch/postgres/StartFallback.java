@@ -7,6 +7,7 @@ import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,6 +29,28 @@ public record StartFallback(PostgresHost host) {
   /** Lists the parameters that have their previous value. */
   private static final String PREVIOUS = "matriarch.previous";
 
+  /** In the file: the parameters whose values came from the agent, which may remove them. */
+  private static final String CONFIGURED = "matriarch.configured";
+
+  /** In the file. A later version may no longer know a parameter that was removed. */
+  private static final String MAJOR = "matriarch.major";
+
+  /**
+   * A removed parameter keeps its source until the restart. One on the command line has no source
+   * file, and counts for as long as it has a value that only the agent can have given it. A
+   * recovery target belongs to one start.
+   */
+  private static final String FROM_AGENT =
+      """
+      SELECT lower(s.name)
+        FROM pg_settings s LEFT JOIN pg_file_settings f ON f.name = lower(s.name) AND f.applied
+       WHERE context = 'postmaster' AND s.name NOT LIKE 'recovery_target%'
+         AND CASE WHEN s.source <> 'command line' THEN s.sourcefile = current_setting('config_file')
+                  WHEN f.name IS NOT NULL THEN f.sourcefile = current_setting('config_file')
+                  ELSE lower(s.name) = ANY (string_to_array(?, ',')) AND s.setting <> s.boot_val END
+       ORDER BY 1
+      """;
+
   /**
    * The spelling of the file is preferred, so that an unchanged value compares as equal. A running
    * server keeps its log if it cannot write to a new directory, but one that starts exits.
@@ -48,6 +71,12 @@ public record StartFallback(PostgresHost host) {
   List<String> review(Connection connection) throws SQLException {
     var values = new TreeMap<String, String>();
     Sql.rows(connection, IN_USE, Sql::columns).forEach(it -> values.put(it.get(0), it.get(1)));
+    var recorded = ParameterText.read(file());
+    var fromAgent =
+        Sql.rows(
+            connection, FROM_AGENT, row -> row.getString(1), recorded.getOrDefault(CONFIGURED, ""));
+    values.put(CONFIGURED, String.join(",", fromAgent));
+    values.put(MAJOR, major());
     var names =
         Sql.rows(
             connection,
@@ -62,7 +91,7 @@ public record StartFallback(PostgresHost host) {
                 .formatted(it))
         .forEach(problems::add);
     try {
-      if (!ParameterText.read(file()).equals(values)) {
+      if (!recorded.equals(values)) {
         DurableFiles.replace(file(), ParameterText.of(values));
       }
     } catch (IOException e) {
@@ -71,7 +100,9 @@ public record StartFallback(PostgresHost host) {
     return problems;
   }
 
-  /** The previous values of the parameters that have changed in the configuration file. */
+  /**
+   * The previous values of the parameters that were changed in the configuration file, or removed.
+   */
   public SortedMap<String, String> previous() {
     return changed(ParameterText.read(file()), Map.of());
   }
@@ -120,13 +151,20 @@ public record StartFallback(PostgresHost host) {
       SortedMap<String, String> values, Map<String, String> commandLine) {
     var configured = ParameterText.read(ConfLocation.of(host.settings()).main());
     configured.putAll(commandLine);
-    configured.keySet().removeAll(host.settings().parameters().keySet());
-    configured.keySet().removeAll(host.settings().serverKeys().parameterNames());
+    var fromAgent =
+        major().equals(values.get(MAJOR))
+            ? List.of(values.getOrDefault(CONFIGURED, "").split(","))
+            : List.<String>of();
     var changed = new TreeMap<>(values);
-    changed
-        .entrySet()
-        .removeIf(it -> configured.getOrDefault(it.getKey(), it.getValue()).equals(it.getValue()));
+    changed.keySet().removeIf(it -> !configured.containsKey(it) && !fromAgent.contains(it));
+    changed.entrySet().removeIf(it -> it.getValue().equals(configured.get(it.getKey())));
+    changed.keySet().removeAll(host.settings().parameters().keySet());
+    changed.keySet().removeAll(host.settings().serverKeys().parameterNames());
     return changed;
+  }
+
+  private String major() {
+    return PgVersion.majorOf(host.dataDir()).map(String::valueOf).orElse("");
   }
 
   private Path file() {

@@ -225,6 +225,52 @@ class ConfigurationReviewTest {
     assertThat(review.problems(host.dynamic(), false)).isEmpty();
   }
 
+  /** Without the collector, nothing opens the log directory. */
+  @Test
+  void aStartThatFailsWithoutARemovedParameterIsRepeatedWithIt() throws Exception {
+    var operators = host.dataDir().resolve("postgresql.base.conf");
+    var original = Files.readString(operators);
+    var before = dynamic(Map.of("logging_collector", "off"), HBA);
+    var after = dynamic(Map.of(), HBA);
+    try {
+      Files.writeString(
+          operators, original + "logging_collector = on\nlog_directory = '/proc/none'\n");
+      restart(before);
+      assertThat(review.problems(before, false)).isEmpty();
+      assertThat(new StartFallback(host.postgres).previous()).isEmpty();
+      configure(Map.of(), HBA);
+      for (var start = 0; start < 2; start++) {
+        restart(after);
+        assertThat(host.query("SHOW logging_collector")).isEqualTo("off");
+        assertThat(review.problems(after, false))
+            .singleElement()
+            .asString()
+            .contains("started with the previous logging_collector");
+      }
+    } finally {
+      Files.writeString(operators, original);
+      restart(host.dynamic());
+    }
+    assertThat(review.problems(host.dynamic(), false)).isEmpty();
+    assertThat(new StartFallback(host.postgres).previous()).isEmpty();
+  }
+
+  @Test
+  void aRemovedLibraryHasItsPreviousValueOnlyUntilAStartWithoutIt() throws Exception {
+    var before = dynamic(Map.of("shared_preload_libraries", "auto_explain"), HBA);
+    var fallback = new StartFallback(host.postgres);
+    try {
+      restart(before);
+      review.problems(before, false);
+      configure(Map.of(), HBA);
+      assertThat(fallback.previous()).isEqualTo(Map.of("shared_preload_libraries", "auto_explain"));
+    } finally {
+      restart(host.dynamic());
+    }
+    review.problems(host.dynamic(), false);
+    assertThat(fallback.previous()).isEmpty();
+  }
+
   @Test
   void crashRecoveryFallsBackToo() throws Exception {
     var tools = host.postgres.resources().tools().found().orElseThrow();

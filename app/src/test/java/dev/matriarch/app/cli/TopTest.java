@@ -36,18 +36,24 @@ class TopTest {
   }
 
   /**
-   * The keys select the second member, request a slow switchover and a restart, confirm each, and quit.
+   * The keys select the second member, request a slow switchover and a restart, confirm each, and
+   * quit.
    */
   @Test
   void anOrderIsConfirmedAndTheTerminalIsLeftAsItWas(@TempDir Path folder) throws Exception {
     try (var agent =
         RecordedAgent.start(
             Map.of(
-                "/events", PICTURE,
-                "/cluster", cluster("db1", ""),
-                "/patroni", Golden.read("patroni.json"),
-                "POST /switchover", "503 [no_result_yet] Switchover status unknown",
-                "POST /restart", "503 the member has a different role"))) {
+                "/events",
+                PICTURE,
+                "/cluster",
+                cluster("db1", ""),
+                "/patroni",
+                Golden.read("patroni.json"),
+                "POST /switchover",
+                "503 [no_result_yet] Switchover status unknown",
+                "POST /restart",
+                "503 the member has a different role"))) {
       agent.after("/switchover", Map.of("/cluster", cluster("db2", "")));
       agent.meanwhile(cluster("db1", IN_PROGRESS), cluster("db1", IN_PROGRESS));
       var screen = folder.resolve("screen");
@@ -108,7 +114,8 @@ class TopTest {
     return """
     {"scope": "main", "conditions": [%s], "members": [
       {"name": "%s", "role": "leader", "state": "running", "host": "h", "api_url": "http://AGENT"}]}
-    """.formatted(condition, leader);
+    """
+        .formatted(condition, leader);
   }
 
   private static void await(Path screen, String text) throws IOException {

@@ -2,6 +2,7 @@ package dev.matriarch.app.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.golden.Golden;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

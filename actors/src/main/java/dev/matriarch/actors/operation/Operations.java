@@ -4,10 +4,8 @@ import dev.matriarch.actors.event.Event;
 import dev.matriarch.backup.recovery.BackupBootstrap;
 import dev.matriarch.backup.recovery.EmptyClusterCheck;
 import dev.matriarch.config.SettingsWarnings;
-import dev.matriarch.config.dynamic.RoleSettings;
 import dev.matriarch.config.settings.BootstrapMethod;
 import dev.matriarch.postgres.PostgresHost;
-import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.postgres.condition.Problems;
 import dev.matriarch.postgres.data.Promote;
@@ -16,7 +14,6 @@ import dev.matriarch.postgres.data.RewindLogin;
 import dev.matriarch.postgres.data.UnfinishedCopy;
 import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.guardian.Guardian;
-import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.postgres.os.NodeInbox;
@@ -27,20 +24,16 @@ import dev.matriarch.postgres.wal.WalBytes;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.health.ReachRules;
-import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.settings.SettingsRole;
 import dev.matriarch.protocol.status.ClusterVersion;
 import dev.matriarch.protocol.status.backup.ArchiveBacklog;
 import dev.matriarch.protocol.status.server.Rebuilding;
@@ -49,9 +42,7 @@ import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -64,10 +55,6 @@ import org.slf4j.LoggerFactory;
 /** Maps each decision to the blocking work that carries it out. */
 public final class Operations {
   private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
-  private static final Duration PREPARE_EVERY = Duration.ofSeconds(5);
-
-  /** The delay after an operation, whose result clients may still be waiting for. */
-  private static final Duration PREPARE_AGAIN = Duration.ofSeconds(1);
 
   private final PostgresHost host;
   private final WalComparison comparison;
@@ -94,13 +81,8 @@ public final class Operations {
   private final ArchiveWaitWatch restores;
   private final RepositoryCatchUp catchUp;
   private final RepositoryRebuild repository;
-  private Duration fencePreparedAt = Duration.ZERO;
-  private long operations;
-  private SettingsRole role = SettingsRole.REPLICA;
-  private final AtomicLong preparedSince = new AtomicLong(-1);
-
-  /** The settings whose parameters were last validated with PostgreSQL. */
-  private Optional<DynamicSettings> tried = Optional.empty();
+  private final FenceReadiness readiness;
+  private final FileInputs fileInputs;
 
   /**
    * @param watching gets the guardian of a server that is being started, on any thread
@@ -124,6 +106,8 @@ public final class Operations {
     this.inbox = inbox;
     this.mayFollow = mayFollow;
     fence = new FenceWork(host, watching);
+    readiness = new FenceReadiness(fence);
+    fileInputs = new FileInputs(host, inbox);
     firstWalFile = new FirstWalFile(host, problems);
     restores = new ArchiveWaitWatch(host);
     catchUp = new RepositoryCatchUp(host, inbox);
@@ -142,8 +126,7 @@ public final class Operations {
       Optional<ArchiveBacklog> backlog,
       Consumer<Integer> unarchived) {
     copied.set(Rebuilding.Amount.UNKNOWN);
-    host.resources().revision().set(node.tasks().files().revision());
-    host.resources().isStandbyLeader().set(node.ownSource().isPresent());
+    fileInputs.share(node);
     expectVersion(node);
     var work = inCluster(decision, node, backlog, unarchived);
     return switch (decision) {
@@ -371,73 +354,8 @@ public final class Operations {
     restores.look(node, now);
     catchUp.look(node);
     repository.look(node);
-    keepReadyToFence(node, now);
-    tryParameters(node.dynamic());
-    admitMembers(node, now);
-    followRole(node);
-  }
-
-  /**
-   * Starts and promotions write the settings of their role. This covers the other changes: a
-   * promotion that fails or is the operator's, and the lease of a standby cluster.
-   */
-  private void followRole(NodeState node) {
-    var isPromoting = node.work().busy().equals(Optional.of(Operation.PROMOTE));
-    var isPrimary = isPromoting || node.postgres().primary().isPresent();
-    var leads = node.ownSource().isPresent();
-    host.resources().isStandbyLeader().set(leads);
-    if (isPrimary || node.postgres().standby().isPresent()) {
-      var asStandby = leads ? SettingsRole.STANDBY_LEADER : SettingsRole.REPLICA;
-      var current = isPrimary ? SettingsRole.PRIMARY : asStandby;
-      if (role != current && RoleSettings.vary(node.dynamic(), host.settings())) {
-        inbox.send(at -> new NodeInput.TaskAsked(at, NodeTask.CONFIGURE));
-      }
-      role = current;
-    }
-  }
-
-  /** A member that has joined or moved may need lines in {@code pg_hba.conf}. */
-  private void admitMembers(NodeState node, Duration now) {
-    var hosts = new HashMap<>(host.agent().otherHosts());
-    node.members().addresses().forEach((member, at) -> hosts.put(member, at.host()));
-    hosts.keySet().removeAll(node.members().witnesses());
-    hosts.remove(node.self());
-    if (host.resources().members().update(Set.copyOf(hosts.values()), now)) {
-      inbox.send(at -> new NodeInput.TaskAsked(at, NodeTask.CONFIGURE));
-    }
-  }
-
-  /**
-   * Validates new parameters in advance, so that a later start or change of upstream need not wait
-   * for it.
-   */
-  private void tryParameters(DynamicSettings dynamic) {
-    if (!tried.equals(Optional.of(dynamic))) {
-      tried = Optional.of(dynamic);
-      BackgroundTask.start("parameters", () -> new StartCheck(host).tryParameters(dynamic));
-    }
-  }
-
-  /**
-   * Keeps the fence's connections open on a standby in synchronous mode, where a vote requires a
-   * fence. An operation may have restarted the server and closed them.
-   */
-  private void keepReadyToFence(NodeState node, Duration now) {
-    if (node.work().busy().isPresent()) {
-      operations++;
-      fencePreparedAt = now;
-      return;
-    }
-    var every = preparedSince.get() == operations ? PREPARE_EVERY : PREPARE_AGAIN;
-    if (now.minus(fencePreparedAt).compareTo(every) >= 0
-        && node.isSynchronous()
-        && node.instance(now) instanceof Instance.Standby) {
-      fencePreparedAt = now;
-      var dynamic = node.dynamic();
-      var operation = operations;
-      BackgroundTask.start(
-          "prepare-fence", () -> preparedSince.set(fence.prepare(dynamic) ? operation : -1));
-    }
+    readiness.look(node, now);
+    fileInputs.look(node, now);
   }
 
   /** Called with each change of the leadership and each renewal of the lease. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.http.control.CertificateField;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.postgres.os.BackgroundTask;
 import dev.matriarch.postgres.os.HostClock;
@@ -61,22 +62,23 @@ public record CertificateRequests(
 
   private CertificatesResponse carryOut(JsonNode body) throws Refusal {
     var known = known();
-    var given = certificates(body.path("certificates"));
+    var given = certificates(CertificateField.CERTIFICATES.in(body));
     var warnings = new ArrayList<String>();
     var change =
-        switch (body.path("action").asText()) {
+        switch (CertificateField.ACTION.in(body).asText()) {
           case "list" -> CertificateLedger.EMPTY;
           case "admit" -> held(given, false, known);
           case "renew" -> held(given, true, known);
           case "replace" ->
-              replaceHost(new NodeId(name(body.path("member"))), given, known, warnings);
+              replaceHost(
+                  new NodeId(name(CertificateField.MEMBER.in(body))), given, known, warnings);
           case "revoke" -> {
-            if (body.has("operator") == body.has("member")) {
+            if (CertificateField.OPERATOR.isIn(body) == CertificateField.MEMBER.isIn(body)) {
               throw new Refusal(400, "the request must have either the field member or operator");
             }
-            yield body.has("operator")
-                ? revokeOperator(name(body.path("operator")), given)
-                : revokeMember(new NodeId(name(body.path("member"))), known, warnings);
+            yield CertificateField.OPERATOR.isIn(body)
+                ? revokeOperator(name(CertificateField.OPERATOR.in(body)), given)
+                : revokeMember(new NodeId(name(CertificateField.MEMBER.in(body))), known, warnings);
           }
           default ->
               throw new Refusal(

@@ -10,22 +10,32 @@ import java.util.Optional;
 
 /** The body of {@code POST /accept-data}. */
 final class AcceptDataBody {
+  enum Field implements BodyField {
+    STEP,
+    DIRECTORY,
+    IGNORE_UNREACHABLE,
+    MAJOR,
+    FINGERPRINT,
+    ID,
+    OTHERS
+  }
+
   private AcceptDataBody() {}
 
   static RequestBody read(JsonNode json) {
-    var directory = json.path("directory");
+    var directory = Field.DIRECTORY.in(json);
     if (!directory.isMissingNode() && !directory.isTextual()) {
       return new Wrong("the field directory must be a string");
     }
     var offer =
         new AcceptDataRequest.Offer(
             Optional.of(directory).filter(JsonNode::isTextual).map(JsonNode::asText),
-            json.path("ignore_unreachable").asBoolean());
-    return switch (json.path("step").asText()) {
+            Field.IGNORE_UNREACHABLE.in(json).asBoolean());
+    return switch (Field.STEP.in(json).asText()) {
       case "check" -> new Read(new AcceptDataRequest.Check(offer));
       case "binaries" ->
-          json.path("major").isInt() && json.path("major").asInt() > 0
-              ? new Read(new AcceptDataRequest.CheckBinaries(json.path("major").asInt()))
+          Field.MAJOR.in(json).isInt() && Field.MAJOR.in(json).asInt() > 0
+              ? new Read(new AcceptDataRequest.CheckBinaries(Field.MAJOR.in(json).asInt()))
               : new Wrong("the field major must be a major version, such as 17");
       case "prepare" -> change(json, offer, false);
       case "accept" -> change(json, offer, true);
@@ -35,11 +45,11 @@ final class AcceptDataBody {
   }
 
   private static RequestBody change(JsonNode json, AcceptDataRequest.Offer offer, boolean accepts) {
-    if (!json.path("fingerprint").isTextual()) {
+    if (!Field.FINGERPRINT.in(json).isTextual()) {
       return new Wrong("the field fingerprint must be the one that the step check has returned");
     }
-    var id = json.optional("id").map(JsonNode::asText);
-    var others = json.path("others").valueStream().map(JsonNode::asText).toList();
+    var id = json.optional(Field.ID.key()).map(JsonNode::asText);
+    var others = Field.OTHERS.in(json).valueStream().map(JsonNode::asText).toList();
     if (id.map(it -> !it.matches("(?!0{16})[0-9a-f]{16}")).orElse(!others.isEmpty())) {
       return new Wrong("the field id must be the one that the step prepare has returned");
     }
@@ -48,7 +58,7 @@ final class AcceptDataBody {
     }
     var prepare =
         new AcceptDataRequest.Prepare(
-            offer, json.path("fingerprint").asText(), id.map(HexFormat::fromHexDigitsToLong));
+            offer, Field.FINGERPRINT.in(json).asText(), id.map(HexFormat::fromHexDigitsToLong));
     return new Read(
         accepts
             ? new AcceptDataRequest.Accept(prepare, others.stream().map(NodeId::new).toList())

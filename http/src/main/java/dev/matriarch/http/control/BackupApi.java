@@ -15,9 +15,13 @@ import java.util.function.Function;
 
 /** {@code POST /backup}. */
 final class BackupApi {
-  private static final String IF_LEADER = "if_leader";
-  private static final String STANZA_UPGRADE = "stanza_upgrade";
-  private static final String ABANDON = "abandon_backups";
+  enum Field implements BodyField {
+    TYPE,
+    REPO,
+    IF_LEADER,
+    STANZA_UPGRADE,
+    ABANDON_BACKUPS
+  }
 
   private BackupApi() {}
 
@@ -25,26 +29,28 @@ final class BackupApi {
       JsonNode body,
       AgentAccess agent,
       BiFunction<BackupRequest, Function<OperatorAnswer, Answer>, CompletionStage<Answer>> ask) {
-    var type = Optional.of(body.path("type")).filter(_ -> body.hasNonNull("type"));
+    var type = Optional.of(Field.TYPE.in(body)).filter(_ -> body.hasNonNull(Field.TYPE.key()));
     if (type.filter(it -> !BackupRequest.TYPES.contains(it.asText())).isPresent()) {
       return now(400, "type must be full, diff or incr");
     }
-    for (var flag : List.of(IF_LEADER, STANZA_UPGRADE)) {
-      if (body.hasNonNull(flag) && !body.path(flag).isBoolean()) {
-        return now(400, flag + " must be true or false");
+    for (var flag : List.of(Field.IF_LEADER, Field.STANZA_UPGRADE)) {
+      if (body.hasNonNull(flag.key()) && !flag.in(body).isBoolean()) {
+        return now(400, flag.key() + " must be true or false");
       }
     }
-    var repo = Optional.of(body.path("repo")).filter(_ -> body.hasNonNull("repo"));
+    var repo = Optional.of(Field.REPO.in(body)).filter(_ -> body.hasNonNull(Field.REPO.key()));
     if (repo.filter(
             it -> !it.isInt() || it.asInt() < 1 || it.asInt() > BackupRequest.REPOSITORY_MAX)
         .isPresent()) {
       return now(400, "repo must be a number from 1 to " + BackupRequest.REPOSITORY_MAX);
     }
-    var abandoned = Optional.of(body.path(ABANDON)).filter(_ -> body.hasNonNull(ABANDON));
+    var abandoned =
+        Optional.of(Field.ABANDON_BACKUPS.in(body))
+            .filter(_ -> body.hasNonNull(Field.ABANDON_BACKUPS.key()));
     if (abandoned
-        .filter(it -> !it.isTextual() || !body.path(STANZA_UPGRADE).asBoolean())
+        .filter(it -> !it.isTextual() || !Field.STANZA_UPGRADE.in(body).asBoolean())
         .isPresent()) {
-      return now(400, ABANDON + " must be the label of a backup, and requires " + STANZA_UPGRADE);
+      return now(400, "abandon_backups must be the label of a backup, and requires stanza_upgrade");
     }
     var repository = repo.map(JsonNode::asInt);
     var member = agent.identity().name().value();
@@ -54,13 +60,13 @@ final class BackupApi {
             .get()
             .filter(it -> !it.holdsLease() || it.settings().standbyCluster().isPresent())
             .isPresent();
-    if (isElsewhere && body.path(IF_LEADER).asBoolean()) {
+    if (isElsewhere && Field.IF_LEADER.in(body).asBoolean()) {
       return now(200, member + " does not run the primary; no backup was started");
     }
     return ask.apply(
         new BackupRequest(
             type.map(JsonNode::asText),
-            body.path(STANZA_UPGRADE).asBoolean(),
+            Field.STANZA_UPGRADE.in(body).asBoolean(),
             repository,
             abandoned.map(JsonNode::asText)),
         it -> started(it, member, repository));

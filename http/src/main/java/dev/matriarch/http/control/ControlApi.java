@@ -1,8 +1,12 @@
 package dev.matriarch.http.control;
 
+import static dev.matriarch.http.control.Route.change;
+import static dev.matriarch.http.control.Route.inquiry;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.config.dynamic.RequestJson;
+import dev.matriarch.http.control.Route.Handler;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
@@ -14,7 +18,6 @@ import dev.matriarch.protocol.mode.Request;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.RefusalCode;
-import dev.matriarch.protocol.operator.SitePolicy;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupInspection;
 import dev.matriarch.protocol.operator.request.DropSearchRequest;
@@ -23,12 +26,9 @@ import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
 import dev.matriarch.protocol.operator.request.RemovalRequest;
 import dev.matriarch.protocol.operator.request.RestartSchedule;
-import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
-import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.operator.request.SourceRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverCheckRequest;
-import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
 import dev.matriarch.protocol.status.NodeView;
@@ -36,11 +36,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -54,45 +52,6 @@ public final class ControlApi {
   public static final String MEMBERS = "/members";
   public static final String CERTIFICATES = "/certificates";
   public static final String FAILSAFE = "/failsafe";
-
-  private interface Handler {
-    CompletionStage<Answer> answer(Query query, String body);
-  }
-
-  /**
-   * @param name the method and the path
-   * @param isPoll recognizes a body that only asks for progress
-   * @param knows recognizes the name of a field that the body may have
-   */
-  private record Route(
-      String name,
-      boolean isChange,
-      Handler handler,
-      Predicate<JsonNode> isPoll,
-      Predicate<String> knows) {
-    Route polledBy(String key, String value) {
-      return new Route(name, isChange, handler, it -> it.path(key).asText().equals(value), knows);
-    }
-
-    Route with(String... fields) {
-      return new Route(name, isChange, handler, isPoll, knows.or(Set.of(fields)::contains));
-    }
-
-    Route withAnyField() {
-      return new Route(name, isChange, handler, isPoll, _ -> true);
-    }
-
-    /** A field that is ignored would make the request do something else than was asked for. */
-    Optional<String> refusal(String body) {
-      return RequestJson.read(body) instanceof RequestJson.Read(var json)
-          ? json.propertyStream()
-              .map(Map.Entry::getKey)
-              .filter(knows.negate())
-              .findFirst()
-              .map(it -> "%s does not accept the field '%s'".formatted(name, it))
-          : Optional.empty();
-    }
-  }
 
   private final AgentAccess sources;
   private final Map<String, Route> routes;
@@ -114,53 +73,40 @@ public final class ControlApi {
   }
 
   private Stream<Route> routes() {
-    String[] ofOrder = {"leader", "candidate", "member", "site", "scheduled_at", "no_fetch"};
     return Stream.of(
-        change("POST /switchover", body(it -> order(Kind.SWITCHOVER, it))).with(ofOrder),
+        change("POST /switchover", body(it -> order(Kind.SWITCHOVER, it)))
+            .with(SwitchoverBody.Field.values()),
         change("DELETE /switchover", (_, _) -> cancel(new SwitchoverSchedule(Optional.empty()))),
-        change("POST /failover", body(it -> order(Kind.FAILOVER, it))).with(ofOrder),
+        change("POST /failover", body(it -> order(Kind.FAILOVER, it)))
+            .with(SwitchoverBody.Field.values()),
         change("PATCH " + CONFIG, configure(false)).withAnyField(),
         change("PUT " + CONFIG, configure(true)).withAnyField(),
-        change("POST /restart", optionalBody(this::restart))
-            .with("schedule", "role", "postgres_version", "timeout", "restart_pending"),
+        change("POST /restart", optionalBody(this::restart)).with(RestartBody.Field.values()),
         change("DELETE /restart", (_, _) -> cancel(new RestartSchedule(Optional.empty()))),
         change("POST /restart-agent", (_, _) -> restartAgent()),
-        change("POST /reinitialize", optionalBody(this::reinitialize))
-            .with("force", "details", "delta", "from_leader"),
+        change("POST /reinitialize", optionalBody(this::reinitialize)).with(RebuildField.values()),
         change("POST /reload", (_, _) -> reload()),
         change("POST /backup", optionalBody(it -> BackupApi.answer(it, sources, this::ask)))
-            .with("type", "repo", "if_leader", "stanza_upgrade", "abandon_backups"),
+            .with(BackupApi.Field.values()),
         change("POST /test-backup", (_, _) -> testBackup()),
-        change("POST /accept-data", body(this::acceptData))
-            .with(
-                "step", "directory", "ignore_unreachable", "major", "fingerprint", "id", "others"),
+        change("POST /accept-data", body(this::acceptData)).with(AcceptDataBody.Field.values()),
         change("POST /restore", request(RestoreBody::read))
-            .with(
-                "step",
-                "to",
-                "confirm",
-                "ignore_unreachable",
-                "stop_at_hole",
-                "allow_damaged",
-                "directory",
-                "directories")
-            .polledBy("step", "status"),
+            .with(RestoreBody.Field.values())
+            .polledBy(RestoreBody.Field.STEP, "status"),
         change("POST /dump", request(DumpBody::read))
-            .with("step", "to", "stop_at_hole", "allow_damaged", "database", "tables")
-            .polledBy("step", "status"),
+            .with(DumpBody.Field.values())
+            .polledBy(DumpBody.Field.STEP, "status"),
         change("POST /upgrade", request(UpgradeBody::read))
-            .with(
-                "step", "to", "keep", "confirm", "lose_logical", "max_outage", "id", "directories")
-            .polledBy("step", "status"),
-        change("POST /remove", body(this::remove)).with("member"),
-        change("POST " + MEMBERS, request(MemberBody::read))
-            .with("action", "member", "address", "dry_run"),
+            .with(UpgradeBody.Field.values())
+            .polledBy(UpgradeBody.Field.STEP, "status"),
+        change("POST /remove", body(this::remove)).with(RemovalField.values()),
+        change("POST " + MEMBERS, request(MemberBody::read)).with(MemberBody.Field.values()),
         change("POST " + CERTIFICATES, body(sources.certificateRequests()))
-            .with("action", "member", "operator", "certificates")
-            .polledBy("action", "list"),
+            .with(CertificateField.values())
+            .polledBy(CertificateField.ACTION, "list"),
         change("POST /rotate-password", (_, body) -> rotatePassword(body))
-            .with("accounts", "password"),
-        change("POST /leave-store", optionalBody(this::leaveEtcd)).with("progress"),
+            .with(RotationBody.Field.values()),
+        change("POST /leave-store", optionalBody(this::leaveEtcd)).with(LeavingField.values()),
         // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
         inquiry("POST /doctor", (_, _) -> sources.doctor().get()),
         inquiry(
@@ -170,15 +116,7 @@ public final class ControlApi {
         inquiry(
             "POST /check-archive", (_, _) -> ask(BackupInspection.ARCHIVE_END, ControlApi::json)),
         inquiry("POST /list-backups", (_, _) -> ask(BackupInspection.LIST, ControlApi::json)),
-        inquiry("POST /list-drops", optionalBody(it -> listDrops(it.path("from")))).with("from"));
-  }
-
-  private static Route change(String name, Handler handler) {
-    return new Route(name, true, handler, _ -> false, "reason"::equals);
-  }
-
-  private static Route inquiry(String name, Handler handler) {
-    return new Route(name, false, handler, _ -> false, "reason"::equals);
+        inquiry("POST /list-drops", optionalBody(this::listDrops)).with(DropsField.values()));
   }
 
   private static Handler body(Function<JsonNode, CompletionStage<Answer>> then) {
@@ -283,18 +221,30 @@ public final class ControlApi {
     return ask(emptySchedule, ControlApi::doneOr404);
   }
 
+  private enum RebuildField implements BodyField {
+    FORCE,
+    DETAILS,
+    DELTA,
+    FROM_LEADER
+  }
+
   private CompletionStage<Answer> reinitialize(JsonNode json) {
     return ask(
         new RebuildRequest(
-            json.path("force").asBoolean(),
-            json.path("details").asBoolean(),
-            json.path("delta").booleanValue(),
-            json.path("from_leader").booleanValue()),
+            RebuildField.FORCE.in(json).asBoolean(),
+            RebuildField.DETAILS.in(json).asBoolean(),
+            RebuildField.DELTA.in(json).booleanValue(),
+            RebuildField.FROM_LEADER.in(json).booleanValue()),
         ControlApi::doneOr503);
   }
 
+  private enum LeavingField implements BodyField {
+    PROGRESS
+  }
+
   private CompletionStage<Answer> leaveEtcd(JsonNode json) {
-    return ask(new LeaveEtcdRequest(!json.path("progress").asBoolean()), ControlApi::plain);
+    return ask(
+        new LeaveEtcdRequest(!LeavingField.PROGRESS.in(json).asBoolean()), ControlApi::plain);
   }
 
   private CompletionStage<Answer> acceptData(JsonNode json) {
@@ -305,8 +255,12 @@ public final class ControlApi {
     };
   }
 
+  private enum RemovalField implements BodyField {
+    MEMBER
+  }
+
   private CompletionStage<Answer> remove(JsonNode json) {
-    var member = member(json, "member");
+    var member = RemovalField.MEMBER.textIn(json).map(NodeId::new);
     return member.isPresent()
         ? ask(new RemovalRequest(member.get()), ControlApi::plain)
         : wrong("the request body must name a member, for example {\"member\": \"db3\"}");
@@ -334,7 +288,12 @@ public final class ControlApi {
     };
   }
 
-  private CompletionStage<Answer> listDrops(JsonNode from) {
+  private enum DropsField implements BodyField {
+    FROM
+  }
+
+  private CompletionStage<Answer> listDrops(JsonNode json) {
+    var from = DropsField.FROM.in(json);
     var segment = Optional.ofNullable(from.isMissingNode() || from.isNull() ? null : from.asText());
     return segment.isPresent() && !segment.get().matches("[0-9A-F]{24}")
         ? wrong("from must be the name of a WAL segment")
@@ -387,57 +346,16 @@ public final class ControlApi {
   }
 
   private CompletionStage<Answer> order(Kind kind, JsonNode json) {
-    var leader = member(json, "leader");
-    var candidate = member(json, "candidate").or(() -> member(json, "member"));
-    var scheduled = text(json, "scheduled_at");
-    if (kind == Kind.FAILOVER && candidate.isEmpty()) {
-      return wrong("Failover could be performed only to a specific candidate");
-    }
-    if (kind == Kind.SWITCHOVER && leader.isEmpty()) {
-      return wrong("Switchover could be performed only from a specific leader");
-    }
-    if (scheduled.isPresent() && kind == Kind.FAILOVER) {
-      return wrong("Failover can't be scheduled");
-    }
-    var noFetch = json.path("no_fetch");
-    if (!noFetch.isMissingNode() && !noFetch.isBoolean()) {
-      return wrong("no_fetch must be true or false");
-    }
-    var at = ScheduledTime.parse(scheduled.orElse("now"), Instant.now());
-    if (at instanceof ScheduledTime.Invalid(var lacksZone, var why)) {
-      return now(Answer.text(lacksZone ? 400 : 422, why));
-    }
-    var refusal = Request.SWITCHOVER_TO_ANY.refusal(mode());
-    if (candidate.isEmpty() && refusal.isPresent()) {
-      return wrong(refusal.get());
-    }
-    if (leader.isPresent() && leader.equals(candidate)) {
-      return wrong("Switchover target and source are the same");
-    }
-    var site = text(json, "site");
-    var named = sources.views().get().flatMap(view -> candidate.flatMap(view::statusIfReachable));
-    if (site.isPresent() && named.filter(it -> !it.tags().site().equals(site)).isPresent()) {
-      return wrong("%s is not on site %s".formatted(candidate.orElseThrow(), site.get()));
-    }
-    var chosenOn = site.filter(_ -> candidate.isEmpty());
-    var leading = sources.views().get().flatMap(it -> it.leader().flatMap(it::statusIfReachable));
-    if (chosenOn.isPresent() && leading.filter(SitePolicy::ignoresRequestedSite).isPresent()) {
-      return wrong("the leader's version cannot choose a site. Name a candidate on that site.");
-    }
-    if (at instanceof ScheduledTime.Later(var text)) {
-      if (chosenOn.isPresent()) {
-        return wrong("a switchover to a site cannot be scheduled. Name a candidate on that site.");
+    return switch (SwitchoverBody.read(kind, json, sources.views().get(), Instant.now())) {
+      case SwitchoverBody.Wrong(var status, var why) -> now(Answer.text(status, why));
+      case SwitchoverBody.Later(var schedule) -> ask(schedule, ControlApi::scheduled);
+      case SwitchoverBody.Now(var request) -> {
+        if (request.kind() != kind) {
+          LOG.warn("the failover request names a leader, so it is performed as a switchover");
+        }
+        yield ask(request, this::withProgress);
       }
-      var planned = new ScheduledSwitchover(text, leader.orElseThrow(), candidate);
-      return ask(new SwitchoverSchedule(Optional.of(planned)), ControlApi::scheduled);
-    }
-    var switched = leader.isPresent() ? Kind.SWITCHOVER : Kind.FAILOVER;
-    if (switched != kind) {
-      LOG.warn("the failover request names a leader, so it is performed as a switchover");
-    }
-    return ask(
-        new SwitchoverRequest(switched, leader, candidate, noFetch.asBoolean(), chosenOn),
-        this::withProgress);
+    };
   }
 
   /**
@@ -485,14 +403,6 @@ public final class ControlApi {
       case BUSY -> 409;
       case FAILED, UNKNOWN -> 503;
     };
-  }
-
-  private static Optional<NodeId> member(JsonNode json, String key) {
-    return text(json, key).map(NodeId::new);
-  }
-
-  private static Optional<String> text(JsonNode json, String key) {
-    return Optional.of(json.path(key).asText("")).filter(it -> !it.isBlank());
   }
 
   private static CompletionStage<Answer> wrong(String why) {

@@ -5,14 +5,22 @@ import dev.matriarch.http.control.RequestBody.Read;
 import dev.matriarch.http.control.RequestBody.Wrong;
 import dev.matriarch.protocol.operator.request.DumpRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
-import java.util.List;
 
 /** The body of {@code POST /dump}. It has no path: the agent chooses where the file is written. */
 final class DumpBody {
+  enum Field implements BodyField {
+    STEP,
+    TO,
+    STOP_AT_HOLE,
+    ALLOW_DAMAGED,
+    DATABASE,
+    TABLES
+  }
+
   private DumpBody() {}
 
   static RequestBody read(JsonNode json) {
-    return switch (json.path("step").asText()) {
+    return switch (Field.STEP.in(json).asText()) {
       case "status" -> new Read(new DumpRequest.Status());
       case "begin" -> begin(json);
       case "abort" -> new Read(new DumpRequest.Abort());
@@ -21,26 +29,25 @@ final class DumpBody {
   }
 
   private static RequestBody begin(JsonNode json) {
-    for (var flag : List.of("stop_at_hole", "allow_damaged")) {
-      if (json.has(flag) && !json.path(flag).isBoolean()) {
-        return new Wrong("the field %s must be true or false".formatted(flag));
-      }
+    var notBoolean = BodyField.notBoolean(json, Field.STOP_AT_HOLE, Field.ALLOW_DAMAGED);
+    if (notBoolean.isPresent()) {
+      return new Wrong(notBoolean.get());
     }
-    if (!isName(json.path("database"))) {
+    if (!isName(Field.DATABASE.in(json))) {
       return new Wrong("the field database must be a name");
     }
-    var tables = json.path("tables");
-    if (json.has("tables")
+    var tables = Field.TABLES.in(json);
+    if (Field.TABLES.isIn(json)
         && !(tables.isArray() && tables.valueStream().allMatch(DumpBody::isName))) {
       return new Wrong("the field tables must be a list of names");
     }
     try {
       return new Read(
           new DumpRequest.Begin(
-              RestoreTarget.parse(json.path("to").asText()),
-              json.path("stop_at_hole").asBoolean(),
-              json.path("allow_damaged").asBoolean(),
-              json.path("database").asText(),
+              RestoreTarget.parse(Field.TO.in(json).asText()),
+              Field.STOP_AT_HOLE.in(json).asBoolean(),
+              Field.ALLOW_DAMAGED.in(json).asBoolean(),
+              Field.DATABASE.in(json).asText(),
               tables.valueStream().map(JsonNode::asText).toList()));
     } catch (IllegalArgumentException e) {
       return new Wrong("the field to: " + e.getMessage());

@@ -13,9 +13,18 @@ import dev.matriarch.protocol.postgres.ServerVersion;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The body of {@code POST /restart}, with Patroni's keys. */
 sealed interface RestartBody {
+  enum Field implements BodyField {
+    SCHEDULE,
+    ROLE,
+    POSTGRES_VERSION,
+    TIMEOUT,
+    RESTART_PENDING
+  }
+
   record Wrong(int status, String why) implements RestartBody {}
 
   record Read(OperatorRequest request) implements RestartBody {}
@@ -25,10 +34,10 @@ sealed interface RestartBody {
     var role = Optional.<Role>empty();
     var olderThan = Optional.<Integer>empty();
     var timeout = Optional.<Duration>empty();
-    for (var entry : json.properties()) {
-      var value = entry.getValue().asText();
-      switch (entry.getKey()) {
-        case "schedule" -> {
+    for (var field : Stream.of(Field.values()).filter(it -> it.isIn(json)).toList()) {
+      var value = field.in(json).asText();
+      switch (field) {
+        case SCHEDULE -> {
           switch (ScheduledTime.parse(value, now)) {
             case ScheduledTime.Now() -> {}
             case ScheduledTime.Later(var at) -> later = Optional.of(at);
@@ -37,28 +46,28 @@ sealed interface RestartBody {
             }
           }
         }
-        case "role" -> {
+        case ROLE -> {
           role = role(value);
           if (role.isEmpty()) {
             return new Wrong(400, "role must be primary, standby_leader or replica");
           }
         }
-        case "postgres_version" -> {
+        case POSTGRES_VERSION -> {
           olderThan = ServerVersion.parse(value);
           if (olderThan.isEmpty()) {
             return new Wrong(400, "postgres_version must be a version number, such as 17 or 17.2");
           }
         }
-        case "timeout" -> {
+        case TIMEOUT -> {
           timeout = Quantity.duration(value).filter(Duration::isPositive);
           if (timeout.isEmpty()) {
             return new Wrong(400, "timeout must be a positive duration, such as 30 or 2min");
           }
         }
-        default -> {} // of restart_pending, only the presence matters
+        case RESTART_PENDING -> {} // only its presence matters
       }
     }
-    var conditions = new Conditions(role, olderThan, json.has("restart_pending"));
+    var conditions = new Conditions(role, olderThan, Field.RESTART_PENDING.isIn(json));
     var request = new RestartRequest(conditions, timeout);
     return new Read(
         later

@@ -5,35 +5,46 @@ import dev.matriarch.http.control.RequestBody.Read;
 import dev.matriarch.http.control.RequestBody.Wrong;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
-import java.util.List;
 
 /** The body of {@code POST /restore}. */
 final class RestoreBody {
+  enum Field implements BodyField {
+    STEP,
+    TO,
+    CONFIRM,
+    IGNORE_UNREACHABLE,
+    STOP_AT_HOLE,
+    ALLOW_DAMAGED,
+    DIRECTORY,
+    DIRECTORIES
+  }
+
   private RestoreBody() {}
 
   static RequestBody read(JsonNode json) {
-    for (var flag : List.of("confirm", "ignore_unreachable", "stop_at_hole", "allow_damaged")) {
-      if (json.has(flag) && !json.path(flag).isBoolean()) {
-        return new Wrong("the field %s must be true or false".formatted(flag));
-      }
+    var notBoolean =
+        BodyField.notBoolean(
+            json, Field.CONFIRM, Field.IGNORE_UNREACHABLE, Field.STOP_AT_HOLE, Field.ALLOW_DAMAGED);
+    if (notBoolean.isPresent()) {
+      return new Wrong(notBoolean.get());
     }
-    var ignoresUnreachable = json.path("ignore_unreachable").asBoolean();
-    return switch (json.path("step").asText()) {
+    var ignoresUnreachable = Field.IGNORE_UNREACHABLE.in(json).asBoolean();
+    return switch (Field.STEP.in(json).asText()) {
       case "status" -> new Read(new RestoreRequest.Status());
       case "archive" -> new Read(new RestoreRequest.Archive());
       case "begin" -> begin(json, ignoresUnreachable);
       case "confirm" ->
-          json.path("directory").isTextual()
+          Field.DIRECTORY.in(json).isTextual()
               ? new Read(
-                  new RestoreRequest.Confirm(json.path("directory").asText(), ignoresUnreachable))
+                  new RestoreRequest.Confirm(Field.DIRECTORY.in(json).asText(), ignoresUnreachable))
               : new Wrong("the field directory must be the one that the step status has returned");
       case "abort" -> new Read(new RestoreRequest.Abort());
       case "replaced" -> new Read(new RestoreRequest.Replaced());
       case "finish" ->
-          json.path("directories").isArray()
+          Field.DIRECTORIES.in(json).isArray()
               ? new Read(
                   new RestoreRequest.Finish(
-                      json.path("directories").valueStream().map(JsonNode::asText).toList()))
+                      Field.DIRECTORIES.in(json).valueStream().map(JsonNode::asText).toList()))
               : new Wrong("the field directories must be a list, as the step replaced returns it");
       default ->
           new Wrong(
@@ -43,14 +54,14 @@ final class RestoreBody {
 
   private static RequestBody begin(JsonNode json, boolean ignoresUnreachable) {
     try {
-      var target = RestoreTarget.parse(json.path("to").asText());
+      var target = RestoreTarget.parse(Field.TO.in(json).asText());
       return new Read(
           new RestoreRequest.Begin(
               target,
-              json.path("confirm").asBoolean(),
+              Field.CONFIRM.in(json).asBoolean(),
               ignoresUnreachable,
-              json.path("stop_at_hole").asBoolean(),
-              json.path("allow_damaged").asBoolean()));
+              Field.STOP_AT_HOLE.in(json).asBoolean(),
+              Field.ALLOW_DAMAGED.in(json).asBoolean()));
     } catch (IllegalArgumentException e) {
       return new Wrong("the field to: " + e.getMessage());
     }

@@ -6,13 +6,17 @@ import dev.matriarch.protocol.password.Account;
 import dev.matriarch.protocol.password.RotationRequest;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The body of {@code POST /rotate-password}. No message quotes it, because it may contain a
  * password.
  */
 sealed interface RotationBody {
+  enum Field implements BodyField {
+    ACCOUNTS,
+    PASSWORD
+  }
+
   record Read(RotationRequest request) implements RotationBody {}
 
   record Wrong(String why) implements RotationBody {}
@@ -24,19 +28,17 @@ sealed interface RotationBody {
                 + " of superuser, replication, rewind, restapi and pgbouncer, and optionally the"
                 + " text \"password\"");
     if (!(RequestJson.read(body) instanceof RequestJson.Read(var json))
-        || !json.path("accounts").isArray()
-        || (json.has("password") && !json.path("password").isTextual())
-        || !json.propertyStream()
-            .allMatch(it -> Set.of("accounts", "password", "reason").contains(it.getKey()))) {
+        || !Field.ACCOUNTS.in(json).isArray()
+        || (Field.PASSWORD.isIn(json) && !Field.PASSWORD.in(json).isTextual())) {
       return usage;
     }
-    var names = json.path("accounts").valueStream().map(JsonNode::asText).toList();
+    var names = Field.ACCOUNTS.in(json).valueStream().map(JsonNode::asText).toList();
     var accounts = names.stream().flatMap(it -> Account.named(it).stream()).toList();
     if (names.isEmpty() || (accounts.size() < names.size() && !names.equals(List.of("all")))) {
       return usage;
     }
     var request =
-        new RotationRequest(accounts, Optional.ofNullable(json.path("password").textValue()));
+        new RotationRequest(accounts, Optional.ofNullable(Field.PASSWORD.in(json).textValue()));
     return request.problem().<RotationBody>map(Wrong::new).orElse(new Read(request));
   }
 }

@@ -4,15 +4,25 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.http.control.RequestBody.Read;
 import dev.matriarch.http.control.RequestBody.Wrong;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
-import java.util.List;
 import java.util.function.Function;
 
 /** The body of {@code POST /upgrade}. */
 final class UpgradeBody {
+  enum Field implements BodyField {
+    STEP,
+    TO,
+    KEEP,
+    CONFIRM,
+    LOSE_LOGICAL,
+    MAX_OUTAGE,
+    ID,
+    DIRECTORIES
+  }
+
   private UpgradeBody() {}
 
   static RequestBody read(JsonNode json) {
-    return switch (json.path("step").asText()) {
+    return switch (Field.STEP.in(json).asText()) {
       case "status" -> new Read(new UpgradeRequest.Status());
       case "check" -> check(json);
       case "confirm" -> withId(json, UpgradeRequest.Confirm::new);
@@ -20,10 +30,10 @@ final class UpgradeBody {
       case "revert" -> withId(json, UpgradeRequest.Revert::new);
       case "replaced" -> new Read(new UpgradeRequest.Replaced());
       case "finish" ->
-          json.path("directories").isArray()
+          Field.DIRECTORIES.in(json).isArray()
               ? new Read(
                   new UpgradeRequest.Finish(
-                      json.path("directories").valueStream().map(JsonNode::asText).toList()))
+                      Field.DIRECTORIES.in(json).valueStream().map(JsonNode::asText).toList()))
               : new Wrong("the field directories must be a list, as the step replaced returns it");
       default ->
           new Wrong(
@@ -32,24 +42,23 @@ final class UpgradeBody {
   }
 
   private static RequestBody withId(JsonNode json, Function<String, UpgradeRequest> request) {
-    return json.path("id").isTextual()
-        ? new Read(request.apply(json.path("id").asText()))
+    return Field.ID.in(json).isTextual()
+        ? new Read(request.apply(Field.ID.in(json).asText()))
         : new Wrong("the field id must be the one that the step status has returned");
   }
 
   private static RequestBody check(JsonNode json) {
-    for (var flag : List.of("confirm", "lose_logical")) {
-      if (json.has(flag) && !json.path(flag).isBoolean()) {
-        return new Wrong("the field %s must be true or false".formatted(flag));
-      }
+    var notBoolean = BodyField.notBoolean(json, Field.CONFIRM, Field.LOSE_LOGICAL);
+    if (notBoolean.isPresent()) {
+      return new Wrong(notBoolean.get());
     }
-    if (!json.path("to").isInt()) {
+    if (!Field.TO.in(json).isInt()) {
       return new Wrong("the field to must be a major version, such as 17");
     }
-    if (json.has("keep") && !json.path("keep").isTextual()) {
+    if (Field.KEEP.isIn(json) && !Field.KEEP.in(json).isTextual()) {
       return new Wrong("the field keep must be the name of a member, or none");
     }
-    var outage = json.path("max_outage");
+    var outage = Field.MAX_OUTAGE.in(json);
     var seconds =
         outage.isMissingNode()
             ? UpgradeRequest.Options.DEFAULT_OUTAGE_SECONDS
@@ -61,10 +70,10 @@ final class UpgradeBody {
     }
     var options =
         new UpgradeRequest.Options(
-            json.path("to").asInt(),
-            json.optional("keep").map(JsonNode::asText),
+            Field.TO.in(json).asInt(),
+            json.optional(Field.KEEP.key()).map(JsonNode::asText),
             seconds,
-            json.path("lose_logical").asBoolean());
-    return new Read(new UpgradeRequest.Check(options, json.path("confirm").asBoolean()));
+            Field.LOSE_LOGICAL.in(json).asBoolean());
+    return new Read(new UpgradeRequest.Check(options, Field.CONFIRM.in(json).asBoolean()));
   }
 }

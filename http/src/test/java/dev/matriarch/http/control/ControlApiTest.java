@@ -75,6 +75,8 @@ class ControlApiTest {
         "/switchover | {'leader': 'db1', 'canddate': 'db2'} | 400 | POST /switchover does not"
             + " accept the field 'canddate'",
         "/restart | {'pending': true} | 400 | POST /restart does not accept the field 'pending'",
+        "/rotate-password | {'accounts': ['rewind'], 'pasword': 'x'} | 400 | POST /rotate-password"
+            + " does not accept the field 'pasword'",
         "/reload | {'member': 'db2'} | 400 | POST /reload does not accept",
         "/reinitialize | {'member': 'db2'} | 400 | POST /reinitialize does not accept",
         "/members | {'action': 'remove', 'member': 'db2', 'dryrun': true} | 400 | POST /members"

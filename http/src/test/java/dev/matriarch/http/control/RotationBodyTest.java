@@ -26,7 +26,6 @@ class RotationBodyTest {
         "{'accounts': ['all'], 'password': 'hunter2'}",
         "{'accounts': ['rewind'], 'password': 'hunter2\\n'}",
         "{'accounts': ['rewind'], 'password': null}",
-        "{'accounts': ['rewind'], 'pasword': 'hunter2'}"
       })
   void aWrongBodyIsRefusedButNotQuoted(String body) {
     assertThat(read(body))

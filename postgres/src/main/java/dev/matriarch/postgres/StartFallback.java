@@ -37,8 +37,8 @@ public record StartFallback(PostgresHost host) {
 
   /**
    * A removed parameter keeps its source until the restart. One on the command line has no source
-   * file, and counts for as long as it has a value that only the agent can have given it. A
-   * recovery target belongs to one start.
+   * file, and counts for as long as it is a fallback, or differs from the default. A recovery
+   * target belongs to one start.
    */
   private static final String FROM_AGENT =
       """
@@ -47,7 +47,9 @@ public record StartFallback(PostgresHost host) {
        WHERE context = 'postmaster' AND s.name NOT LIKE 'recovery_target%'
          AND CASE WHEN s.source <> 'command line' THEN s.sourcefile = current_setting('config_file')
                   WHEN f.name IS NOT NULL THEN f.sourcefile = current_setting('config_file')
-                  ELSE lower(s.name) = ANY (string_to_array(?, ',')) AND s.setting <> s.boot_val END
+                  ELSE lower(s.name) = ANY (string_to_array(?, ','))
+                       AND (s.setting <> s.boot_val OR lower(s.name) = ANY (string_to_array(current_setting(?, true), ',')))
+             END
        ORDER BY 1
       """;
 
@@ -74,7 +76,11 @@ public record StartFallback(PostgresHost host) {
     var recorded = ParameterText.read(file());
     var fromAgent =
         Sql.rows(
-            connection, FROM_AGENT, row -> row.getString(1), recorded.getOrDefault(CONFIGURED, ""));
+            connection,
+            FROM_AGENT,
+            row -> row.getString(1),
+            recorded.getOrDefault(CONFIGURED, ""),
+            PREVIOUS);
     values.put(CONFIGURED, String.join(",", fromAgent));
     values.put(MAJOR, major());
     var names =

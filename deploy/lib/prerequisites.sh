@@ -70,7 +70,7 @@ prerequisites_no_java25() {
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
 # procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
-# promtool, alertmanager, pgbouncer, pg_cron, curl, openssl, rpm, jq, gcc, ansible, ansible-lint.
+# promtool, alertmanager, pgbouncer, pg_cron, curl, openssl, rpm, jq, gcc, python3, ansible, ansible-lint.
 prerequisites_install() {
   local name packages=()
   for name in "$@"; do
@@ -88,7 +88,7 @@ prerequisites_install() {
       procps) prerequisites_on_path ps || packages+=(procps) ;;
       nftables) prerequisites_on_path nft || packages+=(nftables) ;;
       faketime) prerequisites_on_path faketime || packages+=(faketime) ;;
-      strace | curl | openssl | rpm | jq | ansible-lint) prerequisites_on_path "$name" || packages+=("$name") ;;
+      strace | curl | openssl | rpm | jq | python3 | ansible-lint) prerequisites_on_path "$name" || packages+=("$name") ;;
       wirefilter) { prerequisites_on_path wirefilter && prerequisites_on_path vde_switch; } || packages+=(vde-wirefilter vde-switch vdeplug) ;;
       ansible) { prerequisites_on_path ansible-community && prerequisites_on_path ssh; } || packages+=(ansible openssh-client) ;;
       maven) prerequisites_on_path mvn || packages+=(maven) ;;

@@ -186,7 +186,7 @@ def compose(config: Mapping[str, Any], access: object, agent_roles: Sequence[str
         problems.append("matriarch_access would leave postgresql.pg_hba empty.")
     if problems:
         after = before
-    return {"problems": problems, "lines": after, "changed": after != before}
+    return {"problems": problems, "lines": after, "differs": after != before}
 
 
 def difference(config: Mapping[str, Any], after: Sequence[str]) -> list[str]:

@@ -71,6 +71,7 @@
         that: matriarch_shown.stdout | from_json | matriarch_hba_lists == matriarch_hba.config | matriarch_hba_lists
         fail_msg: postgresql.pg_hba was changed during the run. Run the playbook again.
         quiet: true
+      when: not ansible_check_mode
 
     # Without no_log, the input would also go to the host's journal.
     - name: Apply the access rules

@@ -27,4 +27,4 @@
 
 - name: Change the access rules
   ansible.builtin.include_tasks: access-apply.yml
-  when: hostvars[matriarch_command_host].matriarch_hba.changed
+  when: hostvars[matriarch_command_host].matriarch_hba.differs

@@ -45,9 +45,8 @@
     - name: Plan the changes to the catalog
       ansible.builtin.set_fact:
         matriarch_changes: >-
-          {{ matriarch_wanted | matriarch_catalog_plan(
-          [matriarch_local.superuser, matriarch_exporter_role] + matriarch_local.agent_roles, matriarch_catalog.query_result[0],
-          matriarch_available, ansible_check_mode) }}
+          {{ matriarch_wanted | matriarch_catalog_plan([matriarch_local.superuser, matriarch_exporter_role] + matriarch_local.agent_roles,
+          matriarch_catalog.query_result[0], matriarch_available, ansible_check_mode) }}
       vars:
         matriarch_readers: >-
           {{ matriarch_present | zip(matriarch_present | map('extract', hostvars, 'matriarch_catalog')) | selectattr('1.query_result', 'defined') | list }}

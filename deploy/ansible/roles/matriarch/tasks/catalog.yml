@@ -10,9 +10,9 @@
 
 - name: Check matriarch_roles and matriarch_databases
   ansible.builtin.assert:
-    that: matriarch_declaration is success and matriarch_wanted.problems | length == 0
+    that: not matriarch_declaration.failed and matriarch_wanted.problems | length == 0
     fail_msg: >-
-      {{ matriarch_wanted.problems if matriarch_declaration is success else
+      {{ matriarch_wanted.problems if not matriarch_declaration.failed else
       'matriarch_roles or matriarch_databases cannot be evaluated. The error is hidden, because it can show passwords.'
       ~ ' Look for an undefined variable, a wrong vault password, or a password with braces that is not marked !unsafe.' }}
     quiet: true
@@ -21,4 +21,4 @@
 # A standby cluster has no leader's host, and gets its catalog from its source.
 - name: Set up the roles and databases
   ansible.builtin.include_tasks: catalog-apply.yml
-  when: (matriarch_wanted.roles + matriarch_wanted.databases) | length > 0 and matriarch_leader_host is not none
+  when: (matriarch_wanted.roles + matriarch_wanted.databases) | length > 0 and matriarch_leader_host is truthy

@@ -1,12 +1,12 @@
 package dev.matriarch.http.control;
 
-import static dev.matriarch.http.control.Route.change;
-import static dev.matriarch.http.control.Route.inquiry;
+import static dev.matriarch.http.control.ControlRoute.change;
+import static dev.matriarch.http.control.ControlRoute.inquiry;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.config.dynamic.RequestJson;
-import dev.matriarch.http.control.Route.Handler;
+import dev.matriarch.http.control.ControlRoute.Handler;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
@@ -54,17 +54,17 @@ public final class ControlApi {
   public static final String FAILSAFE = "/failsafe";
 
   private final AgentAccess sources;
-  private final Map<String, Route> routes;
+  private final Map<String, ControlRoute> routes;
 
   public ControlApi(AgentAccess sources) {
     this.sources = sources;
     routes =
         Stream.concat(routes(), sources.store().stream().flatMap(this::peerRoutes))
-            .collect(Collectors.toUnmodifiableMap(Route::name, it -> it));
+            .collect(Collectors.toUnmodifiableMap(ControlRoute::name, it -> it));
   }
 
   /** The calls between the members of a cluster that uses etcd. */
-  private Stream<Route> peerRoutes(FailsafeEndpoint etcd) {
+  private Stream<ControlRoute> peerRoutes(FailsafeEndpoint etcd) {
     return Stream.of(
         // Its fields are not used, and a refusal would stop the leader's primary.
         inquiry("POST " + FAILSAFE, body(_ -> failsafe(etcd))).withAnyField(),
@@ -72,7 +72,7 @@ public final class ControlApi {
         inquiry("POST /wakeup", (_, _) -> now(Answer.text(200, "OK"))));
   }
 
-  private Stream<Route> routes() {
+  private Stream<ControlRoute> routes() {
     return Stream.of(
         change("POST /switchover", body(it -> order(Kind.SWITCHOVER, it)))
             .with(SwitchoverBody.Field.values()),
@@ -143,7 +143,7 @@ public final class ControlApi {
     };
   }
 
-  private Optional<Route> route(String method, String path) {
+  private Optional<ControlRoute> route(String method, String path) {
     return Optional.ofNullable(routes.get(method + " " + path));
   }
 
@@ -154,7 +154,7 @@ public final class ControlApi {
 
   /** Whether an operator changes something with this request. */
   public boolean isChange(String method, String path) {
-    return route(method, path).filter(Route::isChange).isPresent();
+    return route(method, path).filter(ControlRoute::isChange).isPresent();
   }
 
   /**

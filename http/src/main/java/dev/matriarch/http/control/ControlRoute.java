@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * @param isPoll recognizes a body that only asks for progress
  * @param knows recognizes the name of a field that the body may have
  */
-record Route(
+record ControlRoute(
     String name,
     boolean isChange,
     Handler handler,
@@ -28,25 +28,26 @@ record Route(
     CompletionStage<Answer> answer(Query query, String body);
   }
 
-  static Route change(String name, Handler handler) {
-    return new Route(name, true, handler, _ -> false, "reason"::equals);
+  static ControlRoute change(String name, Handler handler) {
+    return new ControlRoute(name, true, handler, _ -> false, "reason"::equals);
   }
 
-  static Route inquiry(String name, Handler handler) {
-    return new Route(name, false, handler, _ -> false, "reason"::equals);
+  static ControlRoute inquiry(String name, Handler handler) {
+    return new ControlRoute(name, false, handler, _ -> false, "reason"::equals);
   }
 
-  Route polledBy(BodyField field, String value) {
-    return new Route(name, isChange, handler, it -> field.in(it).asText().equals(value), knows);
+  ControlRoute polledBy(BodyField field, String value) {
+    return new ControlRoute(
+        name, isChange, handler, it -> field.in(it).asText().equals(value), knows);
   }
 
-  Route with(BodyField[] fields) {
+  ControlRoute with(BodyField[] fields) {
     var keys = Stream.of(fields).map(BodyField::key).toList();
-    return new Route(name, isChange, handler, isPoll, knows.or(keys::contains));
+    return new ControlRoute(name, isChange, handler, isPoll, knows.or(keys::contains));
   }
 
-  Route withAnyField() {
-    return new Route(name, isChange, handler, isPoll, _ -> true);
+  ControlRoute withAnyField() {
+    return new ControlRoute(name, isChange, handler, isPoll, _ -> true);
   }
 
   /** A field that is ignored would make the request do something else than was asked for. */

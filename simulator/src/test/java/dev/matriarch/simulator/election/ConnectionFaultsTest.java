@@ -61,6 +61,16 @@ class ConnectionFaultsTest {
   }
 
   @Test
+  void inStrictModeApplicationsDoNotKeepAPrimaryOnWhichTheyCannotCommit() {
+    var first = start("quorum strict");
+    first.postgres.faults.portBlocked = true;
+    first.postgres.faults.clientsGetThrough = true;
+
+    var second = cluster.await(it -> it != first && it.postgres.isManagedPrimary());
+    assertThat(world.commits.lackedBy(second)).isEmpty();
+  }
+
+  @Test
   void aPrimaryThatApplicationsStillReachIsMovedOnlyByAnOperator() {
     var leader = start("quorum");
     leader.postgres.faults.portBlocked = true;

@@ -4,7 +4,7 @@
 east=() west=()
 
 procedure_witness() {
-  follow production/two-hosts 'two members and a witness'
+  follow production/layouts 'two members and a witness'
   new_hosts "${first_hosts[@]}"
   find "$work/backup" -mindepth 1 -delete
   expect 'the third host has no PostgreSQL' in_home node3 "apt-get purge -y 'postgresql*' pgbouncer pgbackrest && userdel -r postgres"
@@ -29,7 +29,7 @@ procedure_witness() {
 }
 
 procedure_pair() {
-  follow production/two-hosts 'a cluster of two members'
+  follow production/layouts 'a cluster of two members'
   new_members node1=10.0.0.1 node2=10.0.0.2
   type_on node1 'matriarch init main 10.0.0.1 10.0.0.2'
   start_members main
@@ -102,7 +102,7 @@ use_two_clusters() {
   ask "${dsn[direct]}" 'CREATE TABLE notes (id serial, note text)'
   await 180 is_standby_cluster "${west[@]}"
   type_on west1 "matriarch list    # on the standby cluster of ${#west[@]}"
-  follow production/two-data-centers 'a drill'
+  follow production/layouts 'a drill'
   add_note first
   swap east west
   add_note drill
@@ -110,7 +110,7 @@ use_two_clusters() {
   add_note back
   await 30 has_notes west1 'first drill back'
 
-  follow production/two-data-centers 'a lost data center'
+  follow production/layouts 'a lost data center'
   block_west add
   add_note lost
   type_on node1 "scp -p west/client/* ${address[client]}:/etc/haproxy/"
@@ -121,7 +121,7 @@ use_two_clusters() {
   await_healthy
   await 60 add_note promoted
 
-  follow production/two-data-centers 'the way back'
+  follow production/layouts 'the way back'
   block_west delete
   boot "${east[@]}"
   nodes=("${east[@]}")
@@ -138,7 +138,7 @@ use_two_clusters() {
 }
 
 procedure_two_hosts() {
-  follow production/two-hosts 'without a third host'
+  follow production/layouts 'without a third host'
   new_members node1=10.0.0.1 west1=10.0.0.2
   east=(node1) west=(west1) nodes=(node1)
   as_printed node1 'matriarch init east 10.0.0.1'

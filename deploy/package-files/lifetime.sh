@@ -63,9 +63,9 @@ upgrade_postgresql() {
   local line node
   step "upgrading to PostgreSQL $newer, with the new host as the leader"
   [[ $(leader) == spare ]] || switch_over --candidate node3
-  line=$(printed operation/major-upgrade.md 'matriarch upgrade --to 18 --check')
+  line=$(printed operation/upgrades.md 'matriarch upgrade --to 18 --check')
   type_on node1 "${line/18/$newer}"
-  line=$(printed operation/major-upgrade.md 'matriarch upgrade --to 18$')
+  line=$(printed operation/upgrades.md 'matriarch upgrade --to 18$')
   type_on node1 "${line/18/$newer}"
   await_production
   for node in "${nodes[@]}"; do expect "$node runs PostgreSQL $newer" runs_version "$node" "$newer"; done

@@ -139,7 +139,7 @@ read_during_vacuum() {
 
 read_from_standbys() {
   local node reader
-  follow production/reading-from-standbys 'canceled queries, pg_dump and the fallback'
+  follow production/clients 'canceled queries, pg_dump and the fallback'
   reader=$(standby)
   ask "${dsn[direct]}" 'CREATE TABLE report (n int)'
   type_on node1 'matriarch edit-config -p max_standby_streaming_delay=1s -p wal_receiver_status_interval=1s'
@@ -241,7 +241,7 @@ lose_members() {
   follow operation/members 'reinitializing a replica'
   as_printed node1 'matriarch reinit node3 --wait'
   await_healthy
-  follow operation/switchover "a manual failover, after the leader's host has died during a pause"
+  follow operation/restarts "a manual failover, after the leader's host has died during a pause"
   type_on node1 'matriarch pause --wait'
   kill_host node2
   await 60 lists unreachable >/dev/null
@@ -352,7 +352,7 @@ has_shop() { [[ $(on node1 matriarch list -c /etc/matriarch/shop.yml | grep -cE 
 
 add_second_cluster() {
   local node server
-  follow reference/service 'several clusters on one host'
+  follow reference/files-and-logs 'several clusters on one host'
   type_block node1 "$(printed_block 'matriarch init shop')"
   on_each rm -rf /root/node2 /root/node3
   for node in "${nodes[@]}"; do

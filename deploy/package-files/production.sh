@@ -304,7 +304,7 @@ expect_no_secret_in_logs() {
 # After a kept doctor, whose only warnings are about PgBouncer's version.
 acknowledge_warnings() {
   local id line
-  line=$(printed operation/doctor.md 'matriarch acknowledge')
+  line=$(printed production/monitoring.md 'matriarch acknowledge')
   while read -r id; do type_on node1 "${line/ID/$id}"; done < <(grep -oP 'matriarch acknowledge \K\S+' "$work/output" | sort -u)
   expect 'doctor --strict passes on another member' on node2 matriarch doctor --strict
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Sourced by trial: gets a dropped table back with the commands of docs/operation/restore-table.md, while a client writes.
+# Sourced by trial: gets a dropped table back with the commands of docs/operation/restore.md, while a client writes.
 # shellcheck disable=SC2154
-readonly table_page=operation/restore-table.md orders_digest="SELECT count(*), md5(string_agg(orders::text, '' ORDER BY id)) FROM orders"
+readonly table_page=operation/restore.md orders_digest="SELECT count(*), md5(string_agg(orders::text, '' ORDER BY id)) FROM orders"
 
 as_application() { ask "${dsn[direct]}" "$1"; }
 

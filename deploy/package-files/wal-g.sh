@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by trial: the commands of docs/production/wal-g.md. Neither Debian nor conda-forge has WAL-G, so a script stands in for it.
+# Sourced by trial: the commands of docs/production/other-backup-tools.md. Neither Debian nor conda-forge has WAL-G, so a script stands in for it.
 # shellcheck disable=SC2034,SC2154
 
 install_wal_g() {
@@ -24,7 +24,7 @@ restore_with_wal_g() {
 
 procedure_wal_g() {
   local node target last
-  follow production/wal-g 'archiving and a backup'
+  follow production/other-backup-tools 'archiving and a backup'
   new_members node1=10.0.0.1 node2=10.0.0.2 node3=10.0.0.3
   find "$work/backup" -mindepth 1 -delete
   install_wal_g
@@ -32,8 +32,8 @@ procedure_wal_g() {
   start_members main
   await_healthy
   type_on node1 'matriarch edit-config -p max_connections=300'
-  type_on node1 "$(printed production/wal-g.md 'matriarch edit-config -p archive_mode')"
-  type_on node1 "$(printed production/wal-g.md 'matriarch edit-config -p .restore_command')"
+  type_on node1 "$(printed production/other-backup-tools.md 'matriarch edit-config -p archive_mode')"
+  type_on node1 "$(printed production/other-backup-tools.md 'matriarch edit-config -p .restore_command')"
   as_printed node1 'matriarch restart --rolling --pending'
   await_healthy
   for node in "${nodes[@]}"; do
@@ -49,7 +49,7 @@ procedure_wal_g() {
   last=$(on_leader "INSERT INTO marks VALUES ('last')" 'SELECT pg_walfile_name(pg_switch_wal())')
   await 60 test -e "$work/backup/main/$last"
 
-  follow production/wal-g 'a new cluster at a point in time'
+  follow production/other-backup-tools 'a new cluster at a point in time'
   new_members node1=10.0.0.1 node2=10.0.0.2 node3=10.0.0.3
   restore_with_wal_g "s/\(recovery_target_time:\).*/\1 '$target'/"
   await_healthy
@@ -57,7 +57,7 @@ procedure_wal_g() {
   expect 'the data is that of the target' has_marks 'backup failover'
   expect 'the new cluster does not archive' has_setting "$(leader)" archive_mode off
 
-  follow production/wal-g 'a new cluster with all archived commits, after an error of the storage'
+  follow production/other-backup-tools 'a new cluster with all archived commits, after an error of the storage'
   new_members node1=10.0.0.1
   chmod 0 "$work/backup/main/$last"
   restore_with_wal_g /recovery_target_time:/d

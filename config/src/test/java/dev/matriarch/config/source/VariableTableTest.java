@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the manual's table of environment variables. {@code -Dkeys.update} regenerates it. */
 class VariableTableTest {
-  private static final Path PAGE = Path.of("../docs/reference/environment-variables.md");
+  private static final Path PAGE = Path.of("../docs/reference/configuration-file.md");
   private static final Pattern ROWS = Pattern.compile("(?:\\| `PATRONI_\\w*` \\| .*\n)+");
 
   /** Sections left out of the table, because their rows would be repetitive. */

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The manual's Alertmanager file, on a real Alertmanager. */
 @Tag("health")
 class AlertmanagerTest {
-  private static final Path MANUAL = Path.of("../docs/production/events.md");
+  private static final Path MANUAL = Path.of("../docs/production/monitoring.md");
   private static final String MANUALS_RECEIVER = "https://hooks.example.com/alerts";
 
   /** Half of the minute in which an event must be reported. Alertmanager's defaults exceed it. */

@@ -24,7 +24,7 @@ class MajorUpgradeTest {
   private static final Path PAGE =
       Path.of(System.getProperty("basedir", ""))
           .toAbsolutePath()
-          .resolve("../docs/operation/manual-upgrade.md");
+          .resolve("../docs/operation/replacing-data.md");
   private static final Pattern COMMANDS = Pattern.compile("(?s)```sh\n(.*?)```");
   private static final String ROWS = "SELECT count(*) FROM kept";
 

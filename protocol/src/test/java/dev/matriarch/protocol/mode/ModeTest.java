@@ -82,7 +82,7 @@ class ModeTest {
   @EnumSource
   void aCellIsRefusedWithTheWayOutUnlessTheManualAllowsIt(Request request) throws IOException {
     var rows =
-        Files.readAllLines(Path.of("../docs/operation/maintenance-mode.md")).stream()
+        Files.readAllLines(Path.of("../docs/operation/restarts.md")).stream()
             .dropWhile(it -> !it.startsWith("| command | running |"))
             .skip(2)
             .takeWhile(it -> it.startsWith("|"))

@@ -137,33 +137,33 @@ def backup:
     ["from a promotion until the archive has the last commit before the failover",
       value("failover: last commit archived after the promotion, s"; seconds), "not measured"]);
 
-def idleCost:
-  compared("idle CPU time per member and minute"; "idle CPU per member, s a minute"; seconds),
-  compared("the same with HAProxy's health checks"; "CPU per member with HAProxy, s a minute"; seconds),
-  compared("bootstrap of three members"; "bootstrap, s"; seconds);
+def checkedCpu($text): compared($text; "CPU per member with HAProxy, s a minute"; seconds);
+def memory: compared("idle memory per member, if three share one machine"; "idle memory per member (PSS), MiB"; "\(round) MiB");
+
+def cost:
+  table(["", "Matriarch", "Patroni with its etcd member"];
+    compared("idle CPU time per member and minute"; "idle CPU per member, s a minute"; seconds),
+    checkedCpu("the same with HAProxy's health checks"),
+    compared("bootstrap of three members"; "bootstrap, s"; seconds),
+    memory,
+    compared("`list`"; "list, s"; "\(. * 1000 | round) ms"));
 
 def headlines:
   def application($text; $event): [$text, (systems as $system | cell(where({kind: "driver", $system, $event}) | slowest / 1000 | seconds))];
+  def write($target): where({kind: "rate", $target, workload: "one-writer"}) | map(.per_second) | "\(1000 / median | tenths) ms";
   table(["", "Matriarch", "Patroni with etcd"];
-    application("**the primary's host dies:** the slowest of nine drivers writes again after"; "dead-leader"),
-    compared("reads of 750 MB on a cloud volume are back at 90% after"; "dead host: 90% of throughput, s"; seconds),
-    application("**switchover:** the longest pause of these drivers"; "switchover"),
-    compared("the same reads are back at 90% after"; "switchover: 90% of throughput, s"; seconds),
-    ["PostgreSQL crashes with 1,500 sessions: writes resume after",
-      cell(figure("sessions-crash"; "postgres-crash"; "client_outage_ms") | median / 1000 | seconds), "not measured"],
-    disturbed("failovers in 11 disturbances, such as overload or a 3 s network outage"; .failover),
-    idleCost);
+    application("the primary's host dies: the slowest of nine drivers writes again after"; "dead-leader"),
+    application("switchover: the longest pause of these drivers"; "switchover"),
+    ["a write transaction through HAProxy, with a synchronous commit", cell("\(write("direct")) (plain server: \(write("plain")))"), "not measured"],
+    checkedCpu("idle CPU time per member and minute, with HAProxy's health checks"),
+    memory);
 
 if any(.system != "patroni" and .part != "mode-off" and (.lost // .figures.lost // 0) > 0 or (.figures.doubly_acknowledged // 0) > 0)
 then error("a run lost a row, or had two primaries") else . end
 | {
   throughput: throughput, recovery: recovery, backup: backup,
   failover: failover, standby: standby, switchover: switchover, applications: applications, drivers: drivers, overhead: overhead,
-  routes: routes, series: series, busy: busy, headlines: headlines,
-  cost: table(["", "Matriarch", "Patroni with its etcd member"];
-    idleCost,
-    compared("idle memory per member, if three share one machine"; "idle memory per member (PSS), MiB"; "\(round) MiB"),
-    compared("`list`"; "list, s"; "\(. * 1000 | round) ms"))
+  routes: routes, series: series, busy: busy, cost: cost, headlines: headlines
 } as $tables
 | $page
 | gsub("<!-- figures: (?<name>[a-z]+) -->\n(?<old>(?:[|].*\n)*(?:\n!.*svg[)]\n)?)";

@@ -244,7 +244,7 @@ recover_wrongly() {
 
 recover_cluster() {
   step 'recovering the cluster from S3'
-  follow_page operation/disaster-recovery recover_wrongly
+  follow_page operation/disaster-recovery recover_wrongly 'Loss of all hosts'
   connect_to_cluster
   expect_same_database
   expect 'list reports the time reached' grep 'last commit at' <(on node1 matriarch list)

@@ -211,7 +211,7 @@ restore_to_time() {
 has_recovered() { [[ $(as_postgres "$1" -p 5433 -c 'SELECT pg_is_in_recovery()' 2>/dev/null) == f ]]; }
 
 accept_restored_data() {
-  local pg_ctl="runuser -u postgres -- $pg_bin/pg_ctl" node
+  local pg_ctl="runuser -u postgres -- $pg_bin/pg_ctl" node line
   follow operation/replacing-data 'accepting a backup that was restored by hand'
   type_on node1 'matriarch backup'
   ask "${dsn[direct]}" 'DELETE FROM pgbench_accounts'
@@ -220,7 +220,8 @@ accept_restored_data() {
   await 60 has_recovered node2
   type_on node2 "$pg_ctl stop -D $data.restored"
   as_printed node1 'matriarch pause --wait    # on a running cluster'
-  for node in node1 node2; do type_on "$node" "$pg_ctl stop -D $data"; done
+  line=$(printed operation/replacing-data.md 'runuser .*pg_ctl stop')
+  for node in node1 node2; do type_on "$node" "${line/\/usr\/lib\/postgresql\/17\/bin/$pg_bin}"; done
   as_printed node1 'matriarch accept-data node2 --directory matriarch.restored'
   await_production
   await_routes

@@ -15,12 +15,12 @@ is_streaming_to_barman() {
 
 start_barman() {
   step 'taking a backup with Barman'
-  run client_psql -c "$(block barman Setup 1)"
-  run inside "$(leader)" bash -ec "$(block barman Setup 2)"
-  block barman Setup 3 | inside client tee /etc/barman.d/main.conf >/dev/null
-  run as_barman bash -ec "$(block barman Setup 4)"
+  run client_psql -c "$(block other-backup-tools Setup 1)"
+  run inside "$(leader)" bash -ec "$(block other-backup-tools Setup 2)"
+  block other-backup-tools Setup 3 | inside client tee /etc/barman.d/main.conf >/dev/null
+  run as_barman bash -ec "$(block other-backup-tools Setup 4)"
   await is_streaming_to_barman
-  expect 'the backup succeeds' as_barman bash -ec "$(block barman Setup 5)"
+  expect 'the backup succeeds' as_barman bash -ec "$(block other-backup-tools Setup 5)"
 }
 
 # Returns when Barman has all rows that were acknowledged before the call.
@@ -33,7 +33,7 @@ await_barman() {
 # restore_with_barman COUNT
 restore_with_barman() {
   step 'restoring that backup, with the WAL of all later timelines and no member'
-  run as_barman bash -ec "$(block barman Restoring 1)"
+  run as_barman bash -ec "$(block other-backup-tools Restoring 1)"
   await prints f restored_psql -c 'SELECT pg_is_in_recovery()'
   expect "the restored server has all $1 rows" has_rows "$1" restored_psql
 }

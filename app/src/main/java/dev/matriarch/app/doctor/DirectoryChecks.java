@@ -174,7 +174,7 @@ record DirectoryChecks(AgentSettings settings, AgentUser account) {
         findings.add(
             DIRECTORIES.note(
                 "%s would be refused: %s".formatted(refused, obstacle),
-                "See operation/replacing-data.md in the manual."));
+                "See operation/moving-data.md in the manual."));
       }
     }
     return List.copyOf(findings);

@@ -38,6 +38,7 @@ class ReplayBacklogTest {
     var server = slow.guarded();
     slow.execute(PAUSE);
     load(cluster, old);
+    // Members decide by their last reports, which must be from after the whole load.
     cluster.await(
         "the forecast",
         TestCluster.TIMEOUT,
@@ -46,7 +47,7 @@ class ReplayBacklogTest {
                 .get("/cluster")
                 .body()
                 .matches(
-                    "(?s).*%s would[a-z ]+promoted, .*could then wait for %s.*"
+                    "(?s).*%s would[a-z ]+promoted, .*could then wait for %s, which has 3[0-9] MB.*"
                         .formatted(fast, slow)));
     try (var _ = new SlowWalReads(slow)) {
       if (!staysPaused) {

@@ -102,7 +102,7 @@ use_two_clusters() {
   ask "${dsn[direct]}" 'CREATE TABLE notes (id serial, note text)'
   await 180 is_standby_cluster "${west[@]}"
   type_on west1 "matriarch list    # on the standby cluster of ${#west[@]}"
-  follow production/layouts 'a drill'
+  follow production/standby-clusters 'a drill'
   add_note first
   swap east west
   add_note drill
@@ -110,7 +110,7 @@ use_two_clusters() {
   add_note back
   await 30 has_notes west1 'first drill back'
 
-  follow production/layouts 'a lost data center'
+  follow production/standby-clusters 'a lost data center'
   block_west add
   add_note lost
   type_on node1 "scp -p west/client/* ${address[client]}:/etc/haproxy/"
@@ -121,7 +121,7 @@ use_two_clusters() {
   await_healthy
   await 60 add_note promoted
 
-  follow production/layouts 'the way back'
+  follow production/standby-clusters 'the way back'
   block_west delete
   boot "${east[@]}"
   nodes=("${east[@]}")

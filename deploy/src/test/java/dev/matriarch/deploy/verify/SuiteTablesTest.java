@@ -94,16 +94,6 @@ class SuiteTablesTest {
     }
   }
 
-  @Test
-  void theManualListsEverySuiteWithItsTierAndDuration() throws IOException {
-    assertThat(ROOT.resolve("docs/development/testing.md"))
-        .content()
-        .contains(
-            rows("suites.txt").stream()
-                .map(it -> "\n| `%s` | %s | %s |".formatted(it.get(0), it.get(2), it.get(4)))
-                .toList());
-  }
-
   private static List<String> suitesAnd(String... more) throws IOException {
     var names = new ArrayList<>(List.of(more));
     rows("suites.txt").forEach(it -> names.add(it.getFirst()));

@@ -56,7 +56,7 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Exit status: 0 all goals reached, 1 a goal missed or a run failed, 2 used wrongly.",
-      "What each figure means: docs/development/benchmark-method.md"
+      "The scenarios and their method: docs/development/benchmark-method.md"
     })
 final class Benchmark extends Program {
   private static final String ALL = "all";

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  *
  * <p>A partitioned old primary may keep archiving, and a standby reads the archive before it
  * connects to the leader. It then reports its replay position, which would acknowledge commits that
- * it does not have (decision 0027).
+ * it does not have.
  *
  * @param timeline the leader's timeline; 0 if any timeline may be followed
  * @param history the timeline history, oldest first

@@ -34,12 +34,6 @@ def throughput:
       cell(where({figure: "cost of warming, %"}) | map(.value) | "\(median | tenths)% (\(min | tenths) to \(max | tenths))"), "no warming"])
   + {picture: "\n![Read throughput across a failover](../images/throughput.svg)\n"};
 
-def recovery:
-  table(["event", "time"];
-    ["promotion after a dead host", times("common"; "dead-host"; "promoted_ms")],
-    ["the same with one standby a minute behind in replay", times("backlog"; "dead-host-backlog"; "promoted_ms")],
-    ["restart of the leader's agent, with TLS", times("agent-restart"; "agent-restart"; "agent_back_ms")]);
-
 def failover:
   def row($text; $part; $scenario): [$text, times($part; $scenario; "new_primary_ms"), outage($part; $scenario)];
   table(["fault of the primary", "a primary accepts writes after", "write outage"];
@@ -80,14 +74,6 @@ def applications:
     row("a standby's host dies"; "dead-standby"), row("the leader's agent restarts"; "agent-restart"), row("switchover"; "switchover"),
     row("the leader's host dies"; "dead-leader"), row("the same after a member change"; "dead-leader-after-member-change"));
 
-def drivers:
-  def row($text; $driver):
-    [$text, (systems as $system | ("dead-leader", "switchover") as $event | cell(where({kind: "driver", $system, $event, $driver}) | pauses))];
-  table(["driver", "dead leader", "switchover", "Patroni: dead leader", "Patroni: switchover"];
-    row("psycopg 3"; "psycopg"), row("psycopg2"; "psycopg2"), row("SQLAlchemy"; "sqlalchemy"), row("Django"; "django"),
-    row("asyncpg"; "asyncpg"), row("node-postgres"; "node-postgres"), row("pgx 5"; "pgx"), row("pgx 4"; "pgx4"),
-    row("pgjdbc in HikariCP"; "hikari"));
-
 def overhead:
   def rate($target; $workload; format): cell(where({kind: "rate", $target, $workload}) | map(.per_second) | median | format);
   def latency: "\(1000000 / . | round) µs";
@@ -109,10 +95,6 @@ def routes:
     row("restart of the primary"; "matriarch"; "restart"), row("stop of its agent"; "matriarch"; "agent-stop"),
     row("rolling restart"; "matriarch"; "rolling-restart"),
     row("switchover refused for a long transaction"; "matriarch"; "long-transaction"));
-
-def series:
-  table(["switchovers", "transactions", "failed", "slowest"]; where({kind: "series"}) | select(length > 0)
-    | [(map(.switchovers) | add), (map(.transactions) | add), (map(.failed) | add), (map(.slowest_ms) | max)]);
 
 def disturbed($text; condition): [$text, (systems as $system | cell(where({scenario: "busy", $system}) | map(select(condition)) | length))];
 
@@ -161,9 +143,9 @@ def headlines:
 if any(.system != "patroni" and .part != "mode-off" and (.lost // .figures.lost // 0) > 0 or (.figures.doubly_acknowledged // 0) > 0)
 then error("a run lost a row, or had two primaries") else . end
 | {
-  throughput: throughput, recovery: recovery, backup: backup,
-  failover: failover, standby: standby, switchover: switchover, applications: applications, drivers: drivers, overhead: overhead,
-  routes: routes, series: series, busy: busy, cost: cost, headlines: headlines
+  throughput: throughput, backup: backup,
+  failover: failover, standby: standby, switchover: switchover, applications: applications, overhead: overhead,
+  routes: routes, busy: busy, cost: cost, headlines: headlines
 } as $tables
 | $page
 | gsub("<!-- figures: (?<name>[a-z]+) -->\n(?<old>(?:[|].*\n)*(?:\n!.*svg[)]\n)?)";

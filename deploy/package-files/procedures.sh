@@ -242,11 +242,12 @@ lose_members() {
   follow operation/members 'reinitializing a replica'
   as_printed node1 'matriarch reinit node3 --wait'
   await_healthy
-  follow operation/restarts "a manual failover, after the leader's host has died during a pause"
+  follow operation/no-primary "a manual failover, after the leader's host has died during a pause"
   type_on node1 'matriarch pause --wait'
   kill_host node2
   await 60 lists unreachable >/dev/null
-  as_printed node1 'matriarch failover --candidate node3 --force'
+  expect_printed 'matriarch failover --candidate node3'
+  type_and_keep node1 'matriarch failover --candidate node3 --force'
   type_on node1 'matriarch resume    # on a paused cluster'
   nodes=(node1 node3)
   await_healthy

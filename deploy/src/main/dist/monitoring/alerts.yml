@@ -89,7 +89,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.scope }}: no primary is accepting writes"
-          manual: operation/troubleshooting.md#no-leader
+          manual: operation/no-primary.md#the-cluster-has-no-primary
       - alert: MatriarchArchiveHole
         expr: max by (scope) (matriarch_archive_hole) > 0
         labels: {severity: critical}

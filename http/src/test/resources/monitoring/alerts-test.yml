@@ -28,7 +28,7 @@ tests:
         alertname: MatriarchNoPrimary
         exp_alerts:
           - exp_labels: {scope: lost, severity: critical}
-            exp_annotations: {summary: 'lost: no primary is accepting writes', manual: 'operation/troubleshooting.md#no-leader'}
+            exp_annotations: {summary: 'lost: no primary is accepting writes', manual: 'operation/no-primary.md#the-cluster-has-no-primary'}
       - eval_time: 8m
         alertname: MatriarchReplicaBehind
         exp_alerts:

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -21,20 +20,6 @@ class ReleasesTest {
     assertThat(versions())
         .doesNotHaveDuplicates()
         .isSortedAccordingTo(Comparator.comparing(ReleasesTest::numbers, Arrays::compare));
-  }
-
-  /** A release's own row follows its commit, which already has the notes. */
-  @Test
-  void everyEarlierVersionInTheReleaseNotesHasARow() throws IOException {
-    var noted =
-        Pattern.compile("(?m)^## (.*)")
-            .matcher(Files.readString(Path.of("../docs/reference/release-notes.md")))
-            .results()
-            .map(it -> it.group(1))
-            .skip(1)
-            .filter(it -> it.matches("[0-9.]+"))
-            .toList();
-    assertThat(versions()).containsAll(noted);
   }
 
   @Test

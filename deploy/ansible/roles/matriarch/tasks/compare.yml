@@ -1,5 +1,12 @@
 ---
 # Refuses an inventory that contradicts the cluster, before the agent of a former member is started.
+# Otherwise the new hosts could become a second, empty cluster.
+- name: Check that a member stays
+  ansible.builtin.fail:
+    msg: No host that stays has a member with data. First add the new hosts, and mark the old ones as absent in a later run.
+  run_once: true # noqa: run-once[task]
+  when: matriarch_absent | length > 0 and matriarch_installed | rejectattr('witness') | list | length == 0
+
 - name: Ask the agents for the members
   ansible.builtin.command: matriarch list --format json
   register: matriarch_listed
@@ -27,7 +34,7 @@
       {%- set host = matriarch_hosts | selectattr('name', 'eq', row.Member) | first | default(none) -%}
       {%- if host is none -%}
       {%- set _ = problems.append('The member ' ~ row.Member ~ ' is not in the inventory. Add its host. To remove it, set matriarch_state to absent.') -%}
-      {%- elif row.Host and row.Host != host.address and row.Host | regex_replace('^\[?(.*?)]?:\d+$', '\1') != host.address -%}
+      {%- elif row.Host and host.address not in [row.Host, row.Host.rpartition(':')[0].strip('[]')] -%}
       {%- set _ = problems.append('The member ' ~ row.Member ~ ' is at ' ~ row.Host ~ ', not at ' ~ host.address
       ~ '. Correct matriarch_address, give a new host a new name, or use "matriarch member set-address".') -%}
       {%- endif -%}

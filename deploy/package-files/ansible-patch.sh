@@ -24,6 +24,15 @@ asks_for_reboot() {
   chmod 755 "$2/DEBIAN/postinst"
 }
 
+# index_packages DIRECTORY: makes it a repository for apt.
+index_packages() {
+  local package
+  for package in "$1"/*.deb; do
+    printf '%s\nFilename: ./%s\nSize: %s\nSHA256: %s\n\n' "$(dpkg-deb --field "$package")" "${package##*/}" \
+      "$(stat -c %s "$package")" "$(sha256sum <"$package" | cut -d ' ' -f 1)"
+  done >"$1/Packages"
+}
+
 # publish_patches REBOOTED HOST...: the repository becomes the hosts' only source. Only the host REBOOTED has the package that asks for a reboot.
 publish_patches() {
   local trees=$work/patch-trees repository=$work/patches package tree node
@@ -31,11 +40,9 @@ publish_patches() {
   for package in "postgresql-$major" "postgresql-client-$major" postgresql-common; do repackage "$1" "$package" "$trees"; done
   asks_for_reboot 2 "$trees/asks-for-reboot"
   for tree in "$trees"/*; do
-    package=${tree##*/}.deb
-    dpkg-deb -Znone --build "$tree" "$repository/$package"
-    printf '%s\nFilename: ./%s\nSize: %s\nSHA256: %s\n\n' "$(<"$tree/DEBIAN/control")" "$package" \
-      "$(stat -c %s "$repository/$package")" "$(sha256sum <"$repository/$package" | cut -d ' ' -f 1)" >>"$repository/Packages"
+    dpkg-deb -Znone --build "$tree" "$repository/${tree##*/}.deb"
   done
+  index_packages "$repository"
   for node in "${@:2}"; do
     cp -r "$repository" "$work/$node/root$patch_repository"
     rm -f "$work/$node/root/etc/apt/sources.list.d/"*

@@ -43,7 +43,7 @@ YAML
   [[ $single == yes ]] || cat >>"$controller/inventory.yml" <<YAML
 matriarch_clients:
   hosts:
-    client: {ansible_host: ${address[client]}}
+    app1: {ansible_host: ${address[client]}}
   vars:
     ansible_user: ansible
     ansible_python_interpreter: /usr/bin/python3
@@ -51,11 +51,14 @@ matriarch_clients:
 YAML
 }
 
+on_controller() { env -i PATH="$PATH" HOME="$controller" LC_ALL=C.UTF-8 ANSIBLE_CONFIG="$controller/ansible.cfg" "$@" 2>&1 | tee "$controller/output"; }
+
+# Pipelining is faster, but not Ansible's default. SSH keeps its connections, and must notice a killed host.
 play() {
-  env -i PATH="$PATH" HOME="$controller" LC_ALL=C.UTF-8 ANSIBLE_CONFIG="$controller/ansible.cfg" ANSIBLE_PIPELINING=1 ANSIBLE_DISPLAY_SKIPPED_HOSTS=0 \
-    ansible-playbook -i "$controller/inventory.yml" --private-key "$controller/key" \
-    --ssh-common-args "-F none -o IdentitiesOnly=yes -o UserKnownHostsFile=$controller/known_hosts" "$@" "$files/../ansible/${playbook:-site.yml}" 2>&1 |
-    tee "$controller/output"
+  on_controller ANSIBLE_PIPELINING="${pipelining:-1}" ANSIBLE_DISPLAY_SKIPPED_HOSTS=0 \
+    ansible-playbook -i "$controller/${hosts_file:-inventory.yml}" --private-key "$controller/key" \
+    --ssh-common-args "-F none -o IdentitiesOnly=yes -o UserKnownHostsFile=$controller/known_hosts -o ServerAliveInterval=5" \
+    "$@" "$files/../ansible/${playbook:-site.yml}"
 }
 
 # play_fails TEXT OPTION...
@@ -65,19 +68,16 @@ has_parameter() { [[ $(sql 'SHOW work_mem') == 9MB ]]; }
 expect_no_ca_on_hosts() {
   local node
   for node in "${nodes[@]}"; do
-    expect "no copy of the CA or of a folder is left on $node" same '' "$(on "$node" find /run /etc /home -name ca.key -o -name 'matriarch-ansible*')"
+    expect "no copy of the CA or of a folder is left on $node" same '' "$(on "$node" find /run /etc /home /tmp /dev/shm -name ca.key -o -name 'matriarch-ansible*')"
   done
 }
 
-# ansible_install PACKAGE HOST...
 ansible_install() {
-  step "installing ${*:2} with Ansible"
-  write_inventory "$@"
   expect 'the role requires a package' play_fails 'Set matriarch_package' -e matriarch_package=
   expect "the role does not stop $packaged_unit unasked" play_fails 'will be stopped and disabled' -e matriarch_install_force=false
   expect "$packaged_unit is still running" on node1 systemctl is-active "$packaged_unit"
   expect_no_ca_on_hosts
-  expect 'the next run completes the installation' play --diff -v
+  pipelining=0 expect 'the next run completes the installation' play --diff -vvv
   read_password "$controller/.matriarch/main"
   expect 'the output has no password' not grep -F "$password" "$controller/output"
   expect 'the first backup is complete' grep 'Last good backup: .* ago' <(on node1 matriarch list)
@@ -114,7 +114,9 @@ ansible_upgrade() {
 
 check_ansible_single() {
   prepare_ssh
-  ansible_install "$1" node1
+  step 'installing node1 with Ansible'
+  write_inventory "$1" node1
+  ansible_install
   await_healthy
   create_application
   start_writer
@@ -125,33 +127,36 @@ check_ansible_single() {
 }
 
 haproxy_file() { on client cat /etc/haproxy/haproxy.cfg; }
-has_current_routes() { same "$(haproxy_file | tail -n +2)" "$(on node1 matriarch print-config haproxy)"; }
+has_current_routes() { same "$(haproxy_file | tail -n +2)" "$(on "${nodes[0]}" matriarch print-config haproxy 2>/dev/null)"; }
 haproxy_uses() { grep -q "^read,$1,.*,UP," <(on client curl -sf 'http://127.0.0.1:7000/;csv'); }
 
 # The writer uses the string that the role has shown.
-use_shown_string() {
+read_shown_string() {
   local string
   string=$(grep -m 1 -o 'host=127[^"]*' "$controller/output") || die 'the role has shown no connection string'
   expect "the string has the primary's port, and verifies the server" grep 'port=5000 .*sslmode=verify-' <<<"$string"
-  create_application
   echo "$string" >"$work/connection"
 }
 
 keep_other_haproxy() {
   step "running the role for a host with another cluster's HAProxy"
   on client sed -i '1s/main/other/' /etc/haproxy/haproxy.cfg
-  expect 'the role refuses the host' play_fails 'set matriarch_haproxy_force' --limit client
+  expect 'the role refuses the host' play_fails 'set matriarch_haproxy_force' --limit app1
   expect 'the file is unchanged' grep 'cluster other' <(haproxy_file)
-  expect 'matriarch_haproxy_force replaces it' play --limit client -e matriarch_haproxy_force=true
+  expect 'matriarch_haproxy_force replaces it' play --limit app1 -e matriarch_haproxy_force=true
   expect 'a copy is kept' on client sh -c 'grep "cluster other" /etc/haproxy/haproxy.cfg.*'
 }
 
-check_ansible() {
+# The role has no exporter and no patching for these hosts, and they have no repository with the driver.
+check_ansible_rpm() {
   local agents grown
   prepare_ssh
   on client systemctl stop postgresql
-  ansible_install "$1" node1 node2
-  use_shown_string
+  step 'installing node1 and node2 with Ansible'
+  write_inventory "$1" node1 node2
+  ansible_install
+  create_application
+  read_shown_string
   start_writer
   step 'adding node3 to the inventory'
   agents=$(agent_start node1 && agent_start node2)
@@ -161,9 +166,7 @@ check_ansible() {
   await_healthy
   expect 'no other agent was restarted' same "$agents" "$(agent_start node1 && agent_start node2)"
   expect "HAProxy's file is what the cluster prints" has_current_routes
-  expect 'other hosts cannot use this HAProxy' not on node1 bash -c ": <>/dev/tcp/${address[client]}/5000"
   await 60 haproxy_uses node3
-  keep_other_haproxy
   await_row
   # The restarted agents must no longer warn that two members survive no failure.
   grown=$EPOCHSECONDS

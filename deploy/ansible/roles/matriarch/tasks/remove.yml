@@ -54,11 +54,19 @@
       retries: "{{ matriarch_timeout | int // 5 }}"
       delay: 5
 
-    - name: Switch over
-      ansible.builtin.command:
-        argv: [matriarch, switchover, --force, --leader, "{{ matriarch_leaver.name }}"]
-      changed_when: true
+    - name: Move the leader away
       when: matriarch_remaining.stdout | from_json | selectattr('Member', 'eq', matriarch_leaver.name) | selectattr('Role', 'search', 'Leader') | list | length > 0
+      block:
+        # With --force, the switchover would only warn of a loss.
+        - name: Check that a switchover loses nothing; otherwise switch over yourself
+          ansible.builtin.command:
+            argv: [matriarch, maintenance, "{{ matriarch_leaver.name }}", check, --timeout, "120"]
+          changed_when: false
+
+        - name: Switch over
+          ansible.builtin.command:
+            argv: [matriarch, switchover, --force, --leader, "{{ matriarch_leaver.name }}"]
+          changed_when: true
 
     # In strict mode this refuses the last standby.
     - name: Let the clients and the commits leave the member

@@ -25,7 +25,7 @@ check_exporters() {
       "$(comm -23 <(shipped_exporter_metrics) <(grep -oE '^pg_[a-z_]+' <<<"$page" | sort -u))"
     expect "$node serves no statement texts" not grep -E 'query=|pg_stat_statements_' <(grep -v '^pg_settings_\|^#' <<<"$page")
   done
-  expect "the exporter's role has pg_monitor, and no password" same pg_monitor "$(sql "SELECT string_agg(roleid::regrole::text, ',')
+  expect "the exporter's role has pg_monitor, and no password" same pg_monitor "$(as_superuser "SELECT string_agg(roleid::regrole::text, ',')
     FROM pg_auth_members JOIN pg_authid r ON r.oid = member WHERE rolname = 'matriarch_exporter' AND NOT rolsuper AND rolpassword IS NULL")"
 }
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Sourced by trial: the site of docs/getting-started/ansible.md, through the changes that the page describes, while its applications write.
 # shellcheck disable=SC2154
-readonly inventory=$controller/inventory.yml reports_password=password-of-the-reports
+readonly inventory=$controller/inventory.yml reports_password='quarterly "%s" \ é ;--'
 
 # page_yaml PATTERN: the first YAML block of the page that matches.
 page_yaml() {
@@ -23,7 +23,7 @@ prepare_site() {
   page_yaml '^matriarch:' >"$inventory"
   use_package "$1"
   printf '%s\n' 'ansible_user: ansible' 'ansible_python_interpreter: /usr/bin/python3' >"$controller/group_vars/all/login.yml"
-  printf 'vault_%s_password: %s\n' gitea "$gitea_password" miniflux "$app_password" reports "$reports_password" >"$controller/group_vars/all/vault.yml"
+  printf "vault_%s_password: '%s'\n" gitea "$gitea_password" miniflux "$app_password" reports "$reports_password" >"$controller/group_vars/all/vault.yml"
   echo password-of-the-vault >"$controller/vault-password"
   echo "vault_password_file = $controller/vault-password" >>"$controller/ansible.cfg"
   on_controller ansible-vault encrypt "$controller/group_vars/all/vault.yml" >>"$logs/commands.log"
@@ -90,12 +90,18 @@ install_site() {
 }
 
 keep_site() {
+  local before
   step 'running the playbook again'
   expect_settled
+  before=$(site_state)
   expect 'check mode finds no change' play_changes_nothing --check
   expect 'the role refuses --limit' play_fails 'must reach exactly the hosts' --limit node3
   sed '/^    node3:/d' "$inventory" >"$controller/omitted.yml"
   hosts_file=omitted.yml expect 'the role refuses an inventory that omits a member' play_fails 'node3 is not in the inventory'
+  expect 'it refuses rules that lock out a connected client' play_fails 'may refuse the connected client' -e '{"matriarch_access": []}'
+  expect 'it refuses a list that replaces pg_hba' play_fails 'would remove' \
+    -e '{"matriarch_access": null, "matriarch_config": {"postgresql": {"pg_hba": ["local all all peer"]}}}'
+  expect 'these runs have changed nothing' diff <(echo "$before") <(site_state)
 }
 
 reports_logs_in() { on client env PGPASSWORD="$reports_password" "$pg_bin/psql" -Xqc '' "$(<"$work/connection") user=reports dbname=$1"; }
@@ -112,12 +118,13 @@ change_site() {
   local certificate
   step "adding a role and an access rule, renewing a certificate, and upgrading to ${1##*/}"
   sed -i -e '/^    matriarch_roles:/a\      - {name: reports, password: "{{ vault_reports_password }}"}' \
+    -e '/^    matriarch_databases:/a\      - {name: reports, owner: reports, extensions: [hstore]}' \
     -e 's/{work_mem: 16MB}/{work_mem: 16MB, log_statement: ddl}/; s/\[pg_trgm]/[pg_trgm, citext]/' \
     -e "/^      - hostssl miniflux miniflux/r "<(page_yaml '^ *- hostssl') "$inventory"
   use_package "$1"
   shorten_certificate
   certificate=$(<"$controller/.matriarch/main/node2/member.crt")
-  expect_plan "installs ${1##*/}" 'log_statement: ddl' '+ hostssl miniflux reports' 'item=reports' citext 'renews the certificates of node2.'
+  expect_plan "installs ${1##*/}" 'log_statement: ddl' '+ hostssl miniflux reports' 'item=reports' citext 'hstore in reports' 'renews the certificates of node2.'
   expect_upgrade_in_place expect 'the run succeeds' play --diff -vvv
   expect 'the new rule admits its role' reports_logs_in miniflux
   expect 'to no other database' not reports_logs_in gitea
@@ -137,14 +144,17 @@ replace_leader() {
   expect 'a run that leaves out HAProxy removes no member' play_fails 'has not updated HAProxy' --limit matriarch
   mapfile -t nodes < <(without "$old")
   sed -i "/^    node3:/r "<(page_yaml 'matriarch_state: absent' | grep node4) "$inventory"
+  sed -i 's/owner: reports, extensions: .hstore./state: absent/' "$inventory"
   on "${nodes[1]}" systemctl -q disable --now matriarch-backup-test.timer
-  expect_plan 'adds the member node4' "switches over, and removes the member $old" 'updates HAProxy' 'matriarch-backup-test.timer will be enabled'
+  expect_plan 'adds the member node4' "switches over, and removes the member $old" 'updates HAProxy' 'item=reports' \
+    'matriarch-backup-test.timer will be enabled'
   agents=$(for_all agent_start)
   pipelining=0 expect 'the run succeeds' play --diff -vvv
   expect 'no other agent was restarted' same "$agents" "$(for_all agent_start)"
   nodes+=(node4)
   await_healthy
   expect "the members are the inventory's" same "${nodes[*]}" "$(member_names)"
+  expect 'the absent database is dropped' same 'gitea miniflux' "$(as_superuser 'SELECT datname FROM pg_database WHERE oid >= 16384 ORDER BY 1' | xargs)"
   expect "HAProxy's file is what the cluster prints" has_current_routes
   await 60 haproxy_uses node4
   expect "PostgreSQL is stopped on $old" is_shut_down "$old"
@@ -180,7 +190,7 @@ expect_no_password() {
   local host account
   step 'searching the logs, the journals and the output for passwords'
   {
-    printf '%s\n' "$gitea_password" "$app_password" "$reports_password"
+    printf '%s\n' "$gitea_password" "$app_password" "${reports_password%% *}"
     for account in superuser replication rewind restapi; do on "${nodes[0]}" matriarch password show "$account"; done
     sed -n 's/^repo1-cipher-pass=//p' "$controller/.matriarch/main/backup-key.conf"
     # The two keys of each verifier, and a line of the CA's key.

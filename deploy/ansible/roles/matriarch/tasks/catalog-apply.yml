@@ -27,13 +27,14 @@
     msg: >-
       The next run sets up the roles {{ matriarch_wanted.roles | map(attribute='name') | list }} and the databases
       {{ matriarch_wanted.databases | map(attribute='name') | list }}. They cannot be compared
-      before the leader is a present host with python3-psycopg2.
+      before python3-psycopg2 is installed.
   changed_when: true
-  when: inventory_hostname == matriarch_command_host and hostvars[matriarch_leader_host].matriarch_catalog.query_result is not defined
+  when: inventory_hostname == matriarch_catalog_host and matriarch_catalog is skipped
 
 # Pipelining keeps the verifiers out of temporary files.
 - name: Change the catalog on the leader
-  when: inventory_hostname == matriarch_leader_host and matriarch_catalog is not skipped
+  when: inventory_hostname == matriarch_catalog_host and matriarch_catalog is not skipped
+  delegate_to: "{{ matriarch_leader_host }}"
   # A commit that waits for a synchronous standby has no other limit.
   timeout: "{{ matriarch_timeout }}"
   become: true

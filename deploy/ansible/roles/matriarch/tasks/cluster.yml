@@ -36,7 +36,7 @@
 - name: Show the changes to the host
   ansible.builtin.debug:
     msg: "{{ matriarch_host.stdout_lines }}"
-  when: matriarch_host is changed
+  when: "'  - ' in matriarch_host.stdout | default('')"
 
 - name: Admit the new hosts
   ansible.builtin.include_tasks: generate.yml

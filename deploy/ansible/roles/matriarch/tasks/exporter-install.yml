@@ -96,4 +96,4 @@
   until: matriarch_exporter_page.content | default('') is search('(?m)^pg_up 1$')
   retries: 12
   delay: 5
-  when: not ansible_check_mode and matriarch_leader_host is not none
+  when: not ansible_check_mode and matriarch_leader_host is truthy

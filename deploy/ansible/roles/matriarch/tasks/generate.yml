@@ -60,7 +60,8 @@
         flat: true
       vars:
         matriarch_files: >-
-          {{ matriarch_written.files | map(attribute='path') | map('relpath', matriarch_output) | difference(matriarch_inputs | select('match', 'ca[.]') | list) }}
+          {{ matriarch_written.files | map(attribute='path') | map('relpath', matriarch_output)
+          | difference(matriarch_inputs | select('match', 'ca[.]') | list) }}
         matriarch_marks: "{{ matriarch_files | select('search', '/matriarch.yml$') | list + matriarch_files | intersect(['ca.key']) }}"
       loop: "{{ matriarch_files | difference(matriarch_marks) + matriarch_marks }}"
       no_log: true

@@ -1,5 +1,5 @@
 ---
-# Sets matriarch_leader_host on all hosts of the play: the inventory name of the primary's host, or none in a standby cluster.
+# Sets matriarch_leader_host on all hosts of the play: the inventory name of the primary's host, or "" in a standby cluster.
 - name: Ask for the leader
   ansible.builtin.command: matriarch list --format json
   delegate_to: "{{ matriarch_command_host }}"
@@ -19,5 +19,5 @@
     matriarch_leader_host: >-
       {{ groups[matriarch_group] | map('extract', hostvars, 'matriarch_identity')
       | selectattr('name', 'in', matriarch_leadership.stdout | from_json | selectattr('Role', 'eq', 'Leader') | map(attribute='Member') | list)
-      | map(attribute='host') | first | default(none) }}
+      | map(attribute='host') | first | default('') }}
   run_once: true # noqa: run-once[task]

@@ -55,7 +55,9 @@
       delay: 5
 
     - name: Move the leader away
-      when: matriarch_remaining.stdout | from_json | selectattr('Member', 'eq', matriarch_leaver.name) | selectattr('Role', 'search', 'Leader') | list | length > 0
+      when: >-
+        matriarch_remaining.stdout | from_json | selectattr('Member', 'eq', matriarch_leaver.name)
+        | selectattr('Role', 'search', 'Leader') | list | length > 0
       block:
         # With --force, the switchover would only warn of a loss.
         - name: Check that a switchover loses nothing; otherwise switch over yourself

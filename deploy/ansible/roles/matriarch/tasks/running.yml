@@ -16,7 +16,7 @@
 
     - name: Apply the access rules
       ansible.builtin.include_tasks: access.yml
-      when: matriarch_access | default(none) is not none
+      when: matriarch_access is not none
 
     - name: Find the leader
       ansible.builtin.import_tasks: leader.yml
@@ -26,7 +26,7 @@
 
     - name: Set up the exporter
       ansible.builtin.include_tasks: exporter.yml
-      when: matriarch_exporter | default(none) is not none
+      when: matriarch_exporter is not none
 
     - name: Renew the certificates
       ansible.builtin.include_tasks: certificates.yml

@@ -5,7 +5,7 @@
     argv: >-
       {{ ['systemctl', 'list-unit-files', '--state=enabled', '--no-legend', 'matriarch-backup-*.timer']
       + (['pgbouncer.service'] if matriarch_installed | selectattr('pooled') | list else [])
-      + (['prometheus-postgres-exporter.service'] if matriarch_exporter | default(none) else []) }}
+      + (['prometheus-postgres-exporter.service'] if matriarch_exporter is not none else []) }}
   delegate_to: "{{ matriarch_leaver.host }}"
   register: matriarch_units
   changed_when: false

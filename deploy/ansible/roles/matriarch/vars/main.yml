@@ -26,6 +26,8 @@ matriarch_haproxy_mark: "# Written by Ansible for the Matriarch cluster {{ hostv
 # For connect_params, after tasks/session.yml. The second fails if the leader has changed.
 matriarch_session: "{{ matriarch_local | matriarch_connect_params }}"
 matriarch_leader_session: "{{ matriarch_session | combine({'target_session_attrs': 'read-write'}) }}"
+# In check mode the leader can be absent, and then runs no tasks itself.
+matriarch_catalog_host: "{{ matriarch_leader_host if matriarch_leader_host in matriarch_present else matriarch_command_host }}"
 matriarch_exporter_role: matriarch_exporter
 matriarch_exporter_host: "{{ matriarch_exporter_address | trim('[]') }}"
 matriarch_exporter_endpoint: "{{ '[' ~ matriarch_exporter_host ~ ']' if ':' in matriarch_exporter_host else matriarch_exporter_host }}:9187"

@@ -1023,6 +1023,7 @@ class SetupCommandsTest {
           .isLessThan(Duration.ofDays(825));
     }
     changesNothing("install --force --certificates --to ./node1 ./c/node2", "this host is node1");
+    changesNothing("install --dry-run --to ./node1 ./c/node1", "--dry-run cannot be used");
     changesNothing("certificate renew ./c node1 node9", "\"node9\" has no folder");
     changesNothing("certificate renew --days 0 ./c", "at least 1");
     changesNothing("certificate renew --days 4000 ./c", "the CA expires");

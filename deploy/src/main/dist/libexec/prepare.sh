@@ -120,10 +120,13 @@ train() {
   say "built $cache ($(($(stat -c %s "$cache") / 1048576)) MB) in $((SECONDS - begin)) s"
 }
 
-# Most commands use the same classes as "list".
+# Variables could lead the commands to a real cluster.
 train_commands() {
   local cache=$cache.commands
-  if "$java/bin/java" "${jvm_flags[@]}" -XX:AOTCacheOutput="$training/commands.aot" -jar "$jar" -c "$1" list >/dev/null 2>&1 </dev/null &&
+  if (
+    unset "${!PATRONI_@}"
+    exec "$java/bin/java" "${jvm_flags[@]}" -XX:AOTCacheOutput="$training/commands.aot" -cp "$jar" dev.matriarch.app.CommandTraining -c "$1"
+  ) >/dev/null 2>&1 </dev/null &&
     probe "$training/commands.aot" >/dev/null; then
     chmod 644 "$training/commands.aot"
     mv -f "$training/commands.aot" "$cache"

@@ -13,11 +13,15 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
-    // The host's locale would translate the JDBC driver's messages, and change digits and case.
-    Locale.setDefault(Locale.US);
+    setLocale();
     if (args.length == 2 && args[0].equals("run") && args[1].matches("[^-@].*")) {
       System.exit(Agent.run(Optional.of(Path.of(args[1]))));
     }
     Matriarch.main(args);
+  }
+
+  /** The host's locale would translate the JDBC driver's messages, and change digits and case. */
+  static void setLocale() {
+    Locale.setDefault(Locale.US);
   }
 }

@@ -3,8 +3,10 @@ package dev.matriarch.app;
 import dev.matriarch.app.cli.ListCommand;
 import dev.matriarch.app.cli.restart.ChosenMembers;
 import dev.matriarch.app.client.CliFailure;
+import dev.matriarch.app.client.ClusterCommand;
 import dev.matriarch.app.client.Connection;
 import dev.matriarch.app.client.Dialect;
+import dev.matriarch.app.client.Preloading;
 import dev.matriarch.app.client.SafeOutput;
 import dev.matriarch.app.version.BuildVersion;
 import java.io.PrintWriter;
@@ -32,6 +34,9 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = BuildVersion.class)
 public final class Matriarch implements Callable<Integer> {
+
+  private static final List<String> ABOUT_THE_PROGRAM =
+      List.of("help", "--help", "-h", "--version", "-V");
 
   @Mixin private final ConfigurationOptions configuration = new ConfigurationOptions();
 
@@ -81,10 +86,14 @@ public final class Matriarch implements Callable<Integer> {
 
   /** Building a command's parser takes reflection, so only those that are named are built. */
   private static List<Class<?>> needed(Dialect dialect, List<String> words) {
+    if (!words.isEmpty() && ABOUT_THE_PROGRAM.containsAll(words)) {
+      return List.of(HelpCommand.class);
+    }
     var all = Commands.all(dialect);
     var named =
         all.stream().filter(it -> words.contains(it.getAnnotation(Command.class).name())).toList();
-    return named.isEmpty() || words.contains("help") ? all : named;
+    // The answer to an unknown name suggests others.
+    return named.isEmpty() || named.equals(List.of(HelpCommand.class)) ? all : named;
   }
 
   private static void explain(Exception failure, PrintWriter err) {
@@ -96,8 +105,16 @@ public final class Matriarch implements Callable<Integer> {
     }
   }
 
-  public static void main(String[] args) {
+  static int execute(String... args) {
     var dialect = Dialect.named(System.getProperty("matriarch.program", ""));
-    System.exit(commandLine(dialect, needed(dialect, List.of(args))).execute(args));
+    var commands = needed(dialect, List.of(args));
+    if (commands.stream().allMatch(ClusterCommand.class::isAssignableFrom)) {
+      Preloading.json();
+    }
+    return commandLine(dialect, commands).execute(args);
+  }
+
+  public static void main(String[] args) {
+    System.exit(execute(args));
   }
 }

@@ -1,7 +1,6 @@
 package dev.matriarch.actors.certificate;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.matriarch.config.file.RootAccess;
 import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.os.BackgroundTask;
@@ -9,7 +8,6 @@ import dev.matriarch.protocol.certificate.CertificateLedger;
 import dev.matriarch.protocol.certificate.HeldCertificate;
 import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -26,7 +24,6 @@ import org.slf4j.LoggerFactory;
  * thread.
  */
 public final class CertificateStore {
-  public static final String FILE = "certificates.json";
   private static final Logger LOG = LoggerFactory.getLogger(CertificateStore.class);
 
   /**
@@ -40,7 +37,7 @@ public final class CertificateStore {
   private final OperatorLogins operators;
   private final Map<NodeId, Report> reports = new ConcurrentHashMap<>();
   private final ReentrantLock saving = new ReentrantLock();
-  private volatile CertificateLedger ledger = CertificateLedger.EMPTY;
+  private volatile CertificateLedger ledger;
   private volatile CertificateLedger saved;
   private volatile Optional<HeldCertificate> inUse = Optional.empty();
   private volatile Optional<String> problem = Optional.empty();
@@ -54,16 +51,12 @@ public final class CertificateStore {
 
   /** Reads the file. */
   public CertificateStore(Path agentDir) {
-    file = agentDir.resolve(FILE);
+    var stored = new LedgerFile(agentDir);
+    file = stored.path();
     operators = new OperatorLogins(agentDir);
-    try {
-      if (Files.isRegularFile(file)) {
-        ledger =
-            Optional.ofNullable(
-                    PlainJson.COMPLETE.readValue(RootAccess.read(file), CertificateLedger.class))
-                .orElseThrow(IOException::new);
-      }
-    } catch (IOException _) {
+    var read = stored.read();
+    ledger = read.orElse(CertificateLedger.EMPTY);
+    if (read.isEmpty()) {
       problem =
           Optional.of(
               "could not read %s. Revoked certificates are accepted until the agent has reached another member."

@@ -1,6 +1,6 @@
 package dev.matriarch.app.client;
 
-import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.actors.certificate.LedgerFile;
 import dev.matriarch.app.client.Encryption.ClearText;
 import dev.matriarch.app.tls.AgentServerTrust;
 import dev.matriarch.app.tls.Certificates;
@@ -9,6 +9,7 @@ import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
 import dev.matriarch.config.source.TlsRequirementFile;
 import dev.matriarch.config.yaml.YamlValue;
+import dev.matriarch.protocol.certificate.CertificateLedger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -30,6 +31,10 @@ record KnownTls(KnownAgent file) {
     var configured = all.stream().findFirst().map(KnownTls::client).orElse(ClientTls.DEFAULT);
     var client = insecureByHand ? configured.withoutVerification() : configured;
     var member = all.stream().filter(it -> it.file.agentDir().isPresent()).findFirst();
+    if (!client.equals(ClientTls.DEFAULT)
+        || member.flatMap(it -> it.file.text(CLUSTER_CA)).isPresent()) {
+      Preloading.tls();
+    }
     var context =
         member
             .flatMap(it -> it.withClusterCa(client))
@@ -82,7 +87,8 @@ record KnownTls(KnownAgent file) {
         .filter(it -> it.indexOf('\0') < 0)
         .flatMap(it -> certificates(located(new PemContext.Named(CLUSTER_CA, Path.of(it)))))
         .map(authorities -> {
-          var ledger = new CertificateStore(file.agentDir().orElseThrow()).get();
+          var ledger =
+              new LedgerFile(file.agentDir().orElseThrow()).read().orElse(CertificateLedger.EMPTY);
           return AgentServerTrust.context(
               client, authorities, names(), it -> ledger.revokes(Certificates.facts(it)));
         });

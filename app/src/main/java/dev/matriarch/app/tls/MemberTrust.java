@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import javax.net.ssl.X509TrustManager;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -23,7 +22,6 @@ import org.slf4j.LoggerFactory;
  * members are often configured by address but certified by name.
  */
 final class MemberTrust implements X509TrustManager {
-  private static final Logger LOG = LoggerFactory.getLogger(MemberTrust.class);
 
   /** In TLS 1.3 the key exchange is independent of the certificate. */
   private static final String ANY_EXCHANGE = "UNKNOWN";
@@ -96,7 +94,8 @@ final class MemberTrust implements X509TrustManager {
           "rejected the TLS certificate of %s presented by another agent: %s"
               .formatted(chain[0].getSubjectX500Principal(), reason(chain[0], e));
       if (shouldLog(text)) {
-        LOG.warn("{}", text);
+        // A static logger would make every command set up logging.
+        LoggerFactory.getLogger(MemberTrust.class).warn("{}", text);
       }
       throw e;
     }

@@ -13,7 +13,9 @@ class DistributionTest {
   void theJvmTakesTheCacheThatItHasMade() throws IOException {
     Distribution.program();
     try (var files = Files.list(Distribution.CACHE)) {
-      assertThat(files).anyMatch(it -> it.toString().endsWith(".aot"));
+      assertThat(files)
+          .anyMatch(it -> it.toString().endsWith(".aot"))
+          .anyMatch(it -> it.toString().endsWith(".aot.commands"));
     }
   }
 }

@@ -7,7 +7,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -19,7 +18,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class BackgroundTask {
 
-  private static final Logger LOG = LoggerFactory.getLogger(BackgroundTask.class);
   private static final Workers WORKERS = new Workers();
 
   private final String name;
@@ -101,7 +99,9 @@ public final class BackgroundTask {
       runOn(Optional.of(Thread.currentThread()), name);
       work.run();
     } catch (Throwable e) {
-      LOG.error("the background task \"{}\" has failed", name, e);
+      // A static logger would make every command set up logging.
+      LoggerFactory.getLogger(BackgroundTask.class)
+          .error("the background task \"{}\" has failed", name, e);
     } finally {
       runOn(Optional.empty(), "idle");
       ended.countDown();

@@ -1,6 +1,6 @@
 package dev.matriarch.app.setup.host;
 
-import dev.matriarch.actors.certificate.CertificateStore;
+import dev.matriarch.actors.certificate.LedgerFile;
 import dev.matriarch.app.agent.MemberMarker;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.config.file.FileDisk;
@@ -91,7 +91,7 @@ public record AgentState(Path directory, Optional<Path> dataDir, boolean usesEtc
   }
 
   public Path ledger() {
-    return directory.resolve(CertificateStore.FILE);
+    return new LedgerFile(directory).path();
   }
 
   /**

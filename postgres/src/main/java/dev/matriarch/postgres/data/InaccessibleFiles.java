@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Finds what a clone, a backup or pg_rewind cannot handle in a data directory, its WAL directory
@@ -49,7 +50,10 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
          AND has_function_privilege('pg_read_binary_file(text, bigint, bigint, boolean)', 'execute')
       """;
 
-  /** Opens the files, and reads nothing. Before version 14, pg_rewind opens no empty file. */
+  /**
+   * Opens the files, and reads nothing. Before version 14, pg_rewind opens no empty file. The first
+   * expression excludes nearly all files, and is many times faster without the second.
+   */
   private static final String OPEN_ALL =
       """
       WITH RECURSIVE entries (path, isdir, size) AS (
@@ -57,7 +61,8 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
         UNION ALL
         SELECT child, stat.isdir, stat.size
           FROM (SELECT path || '/' || name AS child FROM entries, pg_ls_dir(path, true, false) name
-                 WHERE isdir AND path || '/' || name !~ ? OFFSET 0) children,
+                 WHERE isdir AND path || '/' || name !~ ? AND path || '/' || name !~ ?
+                OFFSET 0) children,
                pg_stat_file(child, true) stat)
       SELECT count(pg_read_binary_file(path, 0, 0, true)) FROM entries
        WHERE NOT isdir AND (size > 0 OR current_setting('server_version_num')::int >= 140000)
@@ -237,8 +242,7 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
       return Optional.empty();
     }
     try {
-      Sql.execute(
-          source, OPEN_ALL, "^(%s|%s)$".formatted(FileClass.NEVER_STRAY, FileClass.NOT_REWOUND));
+      Sql.execute(source, OPEN_ALL, whole(FileClass.NEVER_STRAY), whole(FileClass.NOT_REWOUND));
     } catch (SQLException e) {
       var error = String.valueOf(e.getMessage()).replaceAll("(?s)^ERROR: |\\n.*", "");
       var where = "on its source %s: %s".formatted(sourceName, error);
@@ -251,6 +255,10 @@ public record InaccessibleFiles(Path dataDir, Optional<String> osUser) {
       // Any other error says nothing about the files, and is left to pg_rewind.
     }
     return unwritable(source).map(it -> awaitAccess("on this member: " + describe(it)));
+  }
+
+  private static String whole(Pattern pattern) {
+    return "^(%s)$".formatted(pattern);
   }
 
   private static Rewind.Result awaitAccess(String where) {

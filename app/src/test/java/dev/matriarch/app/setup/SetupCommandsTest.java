@@ -56,6 +56,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -613,6 +615,17 @@ class SetupCommandsTest {
             () -> true,
             () -> true);
     assertThat(access.refusedRole("10.1.0.7")).isEmpty();
+    var many =
+        IntStream.range(0, 1000)
+            .mapToObj(it -> "hostssl db%d role%d 10.2.%d.0/24 md5\n".formatted(it, it, it % 250))
+            .collect(Collectors.joining());
+    var large =
+        new PoolerAccess(
+            "host all pgbouncer_lookup all md5\nhost db7 role7 all reject\n" + many, postgres);
+    assertThat(large.refusedRole("10.1.0.7")).contains(PoolerAccess.ANY);
+    assertThat(large.refusedRole("10.2.7.1")).isEmpty();
+    assertThat(new PoolerAccess(many, postgres).refusedRole("10.2.7.1"))
+        .contains("pgbouncer_lookup");
     assertThat(AgentHbaLines.of(hba, needs).lines())
         .containsExactly(
             "hostssl all \"pgbouncer_lookup\" 10.1.0.7/32 scram-sha-256",

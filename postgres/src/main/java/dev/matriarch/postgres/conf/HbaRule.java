@@ -28,6 +28,10 @@ record HbaRule(
   private static final String NAME = "(?:\"[^\"]*+\"|[^\\s\",#]++)++";
   private static final Pattern NAMES = Pattern.compile(NAME);
   private static final Pattern FIELD = Pattern.compile("#.*|%1$s(?:,\\s*%1$s)*+".formatted(NAME));
+  private static final Pattern QUOTED = Pattern.compile("\"((?:[^\"]|\"\")*+)\"");
+  private static final Pattern CONTINUATION = Pattern.compile("\\\\\\r?\\n");
+  private static final Pattern ZONE = Pattern.compile("%[^/]*");
+  private static final Pattern MAPPED = Pattern.compile("(?i)^::ffff:");
   private static final Set<String> TCP_TYPES =
       Set.of("host", "hostssl", "hostnossl", "hostgssenc", "hostnogssenc");
   private static final Set<String> INCLUDES = Set.of("include", "include_if_exists", "include_dir");
@@ -79,7 +83,12 @@ record HbaRule(
 
   /** The records of a file, without comments and with continuation lines joined. */
   static List<String> records(String text) {
-    return text.replaceAll("\\\\\\r?\\n", "").lines().filter(it -> !fields(it).isEmpty()).toList();
+    return CONTINUATION
+        .matcher(text)
+        .replaceAll("")
+        .lines()
+        .filter(it -> !fields(it).isEmpty())
+        .toList();
   }
 
   /** Empty if PostgreSQL would not accept the record. */
@@ -145,10 +154,24 @@ record HbaRule(
     return Stream.of(
             Match.of(matchesType(attempt)),
             best(databases.stream().map(it -> matchesDatabase(it, attempt))),
-            best(users.stream().map(it -> matchesUser(it, attempt.user()))),
+            matchesUser(attempt.user()),
             attempt.from().map(it -> matchesAddress(it, attempt.isLocal())).orElse(Match.YES))
         .min(Comparator.naturalOrder())
         .orElseThrow();
+  }
+
+  /** Whether it can match a connection of this role, whatever the database and address. */
+  boolean mayConcern(String user) {
+    return isInclude() || matchesUser(user) != Match.NO;
+  }
+
+  /** Whether it can match a connection from this other host, whatever the database and role. */
+  boolean mayConcern(InetAddress from) {
+    return isInclude() || matchesAddress(from, false) != Match.NO;
+  }
+
+  private Match matchesUser(String user) {
+    return best(users.stream().map(it -> matchesUser(it, user)));
   }
 
   private boolean matchesType(Attempt attempt) {
@@ -222,9 +245,13 @@ record HbaRule(
 
   /** Empty for a host name. Java would take an IPv4-mapped address for an IPv4 address. */
   static Optional<InetAddress> literal(String text) {
+    // The usual case, which would cost an exception.
+    if (text.contains("/")) {
+      return Optional.empty();
+    }
     try {
-      var written = unquoted(text).replaceFirst("%[^/]*", "");
-      return Optional.of(InetAddress.ofLiteral(written.replaceFirst("(?i)^::ffff:", "::fffe:")));
+      var written = ZONE.matcher(unquoted(text)).replaceFirst("");
+      return Optional.of(InetAddress.ofLiteral(MAPPED.matcher(written).replaceFirst("::fffe:")));
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
@@ -245,6 +272,6 @@ record HbaRule(
   }
 
   static String unquoted(String name) {
-    return name.replaceAll("\"((?:[^\"]|\"\")*+)\"", "$1").replace("\"\"", "\"");
+    return name.contains("\"") ? QUOTED.matcher(name).replaceAll("$1").replace("\"\"", "\"") : name;
   }
 }

@@ -38,15 +38,18 @@ public final class PoolerAccess {
     } catch (UnknownHostException _) {
       return Optional.empty();
     }
+    // Trying each role with each database on all rules would take hours with a thousand of them.
+    var relevant =
+        rules.stream().filter(it -> addresses.stream().anyMatch(it::mayConcern)).toList();
     var admitsApplication =
-        names(HbaRule::users)
+        names(rules, HbaRule::users)
             .filter(it -> !settings.clusterRoles().contains(it))
-            .anyMatch(it -> mayAdmit(it, addresses));
+            .anyMatch(it -> mayAdmit(relevant, it, addresses));
     return admitsApplication
         ? settings
             .lookup()
             .map(Credentials::username)
-            .filter(it -> !isReserved(it) && !mayAdmit(it, addresses))
+            .filter(it -> !isReserved(it) && !mayAdmit(relevant, it, addresses))
         : Optional.of(ANY);
   }
 
@@ -82,22 +85,25 @@ public final class PoolerAccess {
         .formatted(host, prefix.orElse(""));
   }
 
-  private Stream<String> names(Function<HbaRule, List<String>> field) {
+  private static Stream<String> names(List<HbaRule> rules, Function<HbaRule, List<String>> field) {
     return Stream.concat(Stream.of(ANY), rules.stream().flatMap(it -> field.apply(it).stream()))
         .filter(it -> !it.equals("replication"))
         .map(HbaRule::unquoted)
         .distinct();
   }
 
-  private boolean mayAdmit(String role, List<InetAddress> addresses) {
-    return Stream.concat(names(HbaRule::databases), Stream.of(role))
+  private static boolean mayAdmit(List<HbaRule> rules, String role, List<InetAddress> addresses) {
+    var own = rules.stream().filter(it -> it.mayConcern(role)).toList();
+    return Stream.concat(names(own, HbaRule::databases), Stream.of(role))
         .anyMatch(database ->
             addresses.stream()
                 .anyMatch(from ->
-                    mayAdmit(database, role, from, true) || mayAdmit(database, role, from, false)));
+                    mayAdmit(own, database, role, from, true)
+                        || mayAdmit(own, database, role, from, false)));
   }
 
-  private boolean mayAdmit(String database, String role, InetAddress from, boolean isEncrypted) {
+  private static boolean mayAdmit(
+      List<HbaRule> rules, String database, String role, InetAddress from, boolean isEncrypted) {
     var attempt =
         new HbaRule.Attempt(Optional.of(database), role, Optional.of(from), false, isEncrypted);
     return rules.stream()

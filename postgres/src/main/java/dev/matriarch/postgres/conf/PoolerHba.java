@@ -31,6 +31,10 @@ public record PoolerHba(List<String> lines, List<Gap> gaps) {
           Subnet.of(InetAddress.ofLiteral("0.0.0.0"), 0),
           Subnet.of(InetAddress.ofLiteral("::"), 0));
 
+  /** {@link #admits} is asked for each connected client. */
+  private static final LastResult<List<String>, List<HbaRule>> PARSED =
+      new LastResult<>(all -> all.stream().flatMap(it -> HbaRule.parse(it).stream()).toList());
+
   /**
    * A line with which PgBouncer refuses clients that PostgreSQL admits.
    *
@@ -97,8 +101,7 @@ public record PoolerHba(List<String> lines, List<Gap> gaps) {
   public boolean admits(
       String database, String user, Optional<InetAddress> from, boolean isEncrypted) {
     var attempt = new HbaRule.Attempt(Optional.of(database), user, from, false, isEncrypted);
-    return lines.stream()
-        .flatMap(it -> HbaRule.parse(it).stream())
+    return PARSED.of(lines).stream()
         .filter(it -> it.matches(attempt) == HbaRule.Match.YES)
         .findFirst()
         .filter(it -> !it.isReject())

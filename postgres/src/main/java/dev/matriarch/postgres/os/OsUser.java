@@ -37,7 +37,7 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
             "the data directory %s is owned by %s, but the agent is running as %s. Correct the directory's owner, or run the agent as %s."
                 .formatted(dataDir, owner(dataDir), self, owner(dataDir)));
       }
-      return new OsUser(self, Optional.empty(), passwd(self).map(OsUser::homeOf));
+      return new OsUser(self, Optional.empty(), entry(self).map(OsUser::homeOf));
     }
     var owner = owner(nearestExisting(dataDir.toAbsolutePath()));
     var name = owner.equals("root") ? FALLBACK : owner;

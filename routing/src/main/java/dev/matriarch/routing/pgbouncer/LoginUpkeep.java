@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -169,7 +170,7 @@ public final class LoginUpkeep {
                   own.get().isolation(),
                   known.get().budget().map(it -> it.poolSize(databases)),
                   tools.user());
-      var before = logged;
+      var before = Set.copyOf(logged);
       gaps.stream().filter(it -> !before.contains(it)).forEach(it -> LOG.warn("{}", it.text()));
       logged = gaps;
       problems.report(SUBJECT, Optional.empty());

@@ -4,7 +4,7 @@ import dev.matriarch.http.exchange.Identity;
 import java.math.BigDecimal;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.StringJoiner;
 
 /**
  * Writes a page in Prometheus' text format. Each sample has the labels of this member.
@@ -32,17 +32,15 @@ final class PrometheusText {
   }
 
   void head(String name, String help, String type) {
-    page.append("# HELP %s %s\n# TYPE %s %s\n".formatted(name, help, name, type));
+    page.append("# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n");
   }
 
   void sample(String name, Map<String, String> more, String value) {
     var with = new LinkedHashMap<>(labels);
     with.putAll(more);
-    var all =
-        with.entrySet().stream()
-            .map(it -> "%s=\"%s\"".formatted(it.getKey(), escaped(it.getValue())))
-            .collect(Collectors.joining(","));
-    page.append("%s{%s} %s\n".formatted(name, all, value));
+    var all = new StringJoiner(",", "{", "} ");
+    with.forEach((label, text) -> all.add(label + "=\"" + escaped(text) + "\""));
+    page.append(name).append(all).append(value).append('\n');
   }
 
   /** Prometheus' documentation, "Text-based format". */

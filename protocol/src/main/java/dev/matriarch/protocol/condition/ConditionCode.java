@@ -1,7 +1,9 @@
 package dev.matriarch.protocol.condition;
 
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -94,6 +96,10 @@ public enum ConditionCode {
   SWITCHOVER_SCHEDULED(Severity.NOTE),
   SITE_ESSENTIAL(Severity.NOTE);
 
+  private static final Map<String, Integer> RANKS =
+      Stream.of(values()).collect(Collectors.toUnmodifiableMap(ConditionCode::text, Enum::ordinal));
+
+  private final String text = name().toLowerCase(Locale.ROOT);
   private final Severity severity;
 
   ConditionCode(Severity severity) {
@@ -101,7 +107,7 @@ public enum ConditionCode {
   }
 
   public String text() {
-    return name().toLowerCase(Locale.ROOT);
+    return text;
   }
 
   /** A condition with this code's usual severity. */
@@ -117,6 +123,6 @@ public enum ConditionCode {
 
   /** The position of a code in this order. That of a newer agent comes last. */
   public static long rank(String code) {
-    return Stream.of(values()).takeWhile(it -> !it.text().equals(code)).count();
+    return RANKS.getOrDefault(code, RANKS.size());
   }
 }

@@ -9,7 +9,6 @@ import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.slot.SlotOverview;
-import dev.matriarch.protocol.slot.SlotSummary;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
@@ -199,14 +198,12 @@ public final class ClusterConditions {
   }
 
   private void slots() {
-    for (var slot : SlotOverview.of(view).slots()) {
-      if (slot.state() == SlotSummary.State.LOST && slot.retainedBytes().isEmpty()) {
-        found.add(
-            ConditionCode.SLOT_LOST
-                .of("The logical replication slot %s is lost".formatted(slot.name()))
-                .advise(MemberConditions.RECREATE_SLOT)
-                .withSubject(slot.name()));
-      }
+    for (var slot : SlotOverview.of(view).vanished()) {
+      found.add(
+          ConditionCode.SLOT_LOST
+              .of("The logical replication slot %s is lost".formatted(slot))
+              .advise(MemberConditions.RECREATE_SLOT)
+              .withSubject(slot));
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Judges the cluster's replication slots by what the members report.
@@ -32,6 +33,9 @@ public record SlotOverview(
     Set<NodeId> all) {
 
   private record Verdict(State state, String reason) {}
+
+  /** What is the same for all slots. */
+  private record Primary(SlotReport report, UnlistedSlots unlisted, List<String> awaited) {}
 
   public static SlotOverview of(NodeView view) {
     return new SlotOverview(
@@ -50,10 +54,38 @@ public record SlotOverview(
     names.addAll(settings.slots().logical().keySet());
     members.forEach(member ->
         member.slots().ifPresent(report -> report.slots().forEach(it -> names.add(it.name()))));
-    return names.stream().map(this::summary).toList();
+    return summaries(names.stream());
   }
 
-  private SlotSummary summary(String name) {
+  /** The names of the lost slots that no member has, which only the settings can name. */
+  public List<String> vanished() {
+    var absent =
+        settings.slots().logical().keySet().stream()
+            .filter(name -> members.stream().allMatch(it -> slot(it, name).isEmpty()));
+    return summaries(absent.sorted()).stream()
+        .filter(it -> it.state() == State.LOST)
+        .map(SlotSummary::name)
+        .toList();
+  }
+
+  private List<SlotSummary> summaries(Stream<String> names) {
+    var primary =
+        members.stream()
+            .filter(it -> leads(it) && it.role() == PgRole.PRIMARY)
+            .findFirst()
+            .flatMap(MemberStatus::slots)
+            .map(it ->
+                new Primary(
+                    it,
+                    UnlistedSlots.of(settings.slots(), members, Set.of()),
+                    it.slots().stream()
+                        .filter(ReplicationSlot::awaited)
+                        .map(ReplicationSlot::name)
+                        .toList()));
+    return names.map(it -> summary(it, primary)).toList();
+  }
+
+  private SlotSummary summary(String name, Optional<Primary> primary) {
     var retained = new TreeMap<NodeId, Long>();
     var readyOn = new TreeSet<NodeId>();
     var found = new ArrayList<ReplicationSlot>();
@@ -74,7 +106,10 @@ public record SlotOverview(
                 .getFirst()
                 .decoding()
                 .map(it -> new SlotSettings.Logical(it.database(), it.plugin(), true));
-    var verdict = judge(name, readyOn);
+    var verdict =
+        primary
+            .map(it -> judge(name, readyOn, it))
+            .orElse(new Verdict(State.WAITING, "no primary reports its slots"));
     var active = found.stream().anyMatch(it -> it.sender().isPresent());
     return new SlotSummary(
         name, definition, verdict.state(), verdict.reason(), active, readyOn, retained);
@@ -85,19 +120,11 @@ public record SlotOverview(
     return member.newest().map(slot::retainedBytes).orElse(0L);
   }
 
-  private Verdict judge(String name, Set<NodeId> readyOn) {
-    var report =
-        members.stream()
-            .filter(it -> leads(it) && it.role() == PgRole.PRIMARY)
-            .findFirst()
-            .flatMap(MemberStatus::slots);
-    if (report.isEmpty()) {
-      return new Verdict(State.WAITING, "no primary reports its slots");
-    }
+  private Verdict judge(String name, Set<NodeId> readyOn, Primary primary) {
     var configured = Optional.ofNullable(settings.slots().logical().get(name));
-    var found = report.get().find(name);
+    var found = primary.report().find(name);
     if (found.isEmpty()) {
-      return report.get().isComplete()
+      return primary.report().isComplete()
           ? missing(name, configured, readyOn)
           : new Verdict(State.WAITING, "the primary has too many slots to report them all");
     }
@@ -109,8 +136,8 @@ public record SlotOverview(
       return new Verdict(
           State.NOT_KEPT, "its type, database or plugin differs from its definition in slots");
     }
-    var unlisted = UnlistedSlots.of(settings.slots(), members, Set.of());
-    var copies = copies(name, slot.isPhysical(), readyOn, awaited(slot, report.get()));
+    var unlisted = primary.unlisted();
+    var copies = copies(name, slot.isPhysical(), readyOn, awaited(slot, primary.awaited()));
     return whyNotKept(slot, settings, all, unlisted)
         .filter(_ -> !unlisted.mayKeep(slot) || copies.state() != State.READY)
         .map(it -> new Verdict(State.NOT_KEPT, it))
@@ -187,12 +214,7 @@ public record SlotOverview(
         : new Verdict(State.WAITING, "no usable copy on " + String.join(", ", lacking));
   }
 
-  private static String awaited(ReplicationSlot slot, SlotReport primary) {
-    var names =
-        primary.slots().stream()
-            .filter(ReplicationSlot::awaited)
-            .map(ReplicationSlot::name)
-            .toList();
+  private static String awaited(ReplicationSlot slot, List<String> names) {
     if (slot.isPhysical()) {
       return "";
     }

@@ -353,6 +353,25 @@ class LogicalSlotsTest {
         .getFirst();
   }
 
+  @Test
+  void aSlotHasVanishedOnlyIfItWasCreatedAndThePrimaryAndAllOthersLackIt() {
+    assertThat(vanished(true, PgRole.PRIMARY)).containsExactly("cdc");
+    assertThat(vanished(false, PgRole.PRIMARY)).isEmpty();
+    assertThat(vanished(true, PgRole.REPLICA)).isEmpty();
+    assertThat(vanished(true, PgRole.PRIMARY, SYNCED)).isEmpty();
+  }
+
+  private static List<String> vanished(
+      boolean created, PgRole ofLeader, ReplicationSlot... ofStandby) {
+    var members =
+        List.of(
+            status(A, ofLeader, 1, Tags.NONE, report(Set.of())),
+            status(B, PgRole.REPLICA, 1, Tags.NONE, report(Set.of(), ofStandby)));
+    var settings = primary().defines(created).view().settings();
+    return new SlotOverview(settings, Optional.of(A), Optional.empty(), members, Set.of(A, B))
+        .vanished();
+  }
+
   private static LogicalPlan plan(SlotScene scene) {
     return LogicalPlan.of(scene.view(), Set.of());
   }

@@ -42,6 +42,11 @@ public record SlotReport(
   }
 
   public Optional<ReplicationSlot> find(String name) {
-    return slots.stream().filter(it -> it.name().equals(name)).findFirst();
+    for (var slot : slots) {
+      if (slot.name().equals(name)) {
+        return Optional.of(slot);
+      }
+    }
+    return Optional.empty();
   }
 }

@@ -246,8 +246,7 @@ lose_members() {
   type_on node1 'matriarch pause --wait'
   kill_host node2
   await 60 lists unreachable >/dev/null
-  expect_printed 'matriarch failover --candidate node3'
-  type_and_keep node1 'matriarch failover --candidate node3 --force'
+  as_printed node1 'matriarch failover --candidate node3'
   type_on node1 'matriarch resume    # on a paused cluster'
   nodes=(node1 node3)
   await_healthy

@@ -16,6 +16,11 @@
   </properties>
 
   <dependencies>
+    <!-- First on the class path: the AOT cache cannot hold it, so each command opens all jars before it. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
     <dependency>
       <groupId>dev.matriarch</groupId>
       <artifactId>matriarch-app</artifactId>

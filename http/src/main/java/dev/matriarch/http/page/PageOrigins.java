@@ -41,7 +41,7 @@ public record PageOrigins(Supplier<Optional<NodeView>> views) {
 
   /** The request's origin, if it is that of any member. */
   Optional<String> ofMember(HttpRequest request) {
-    return header(request, "Origin").filter(all()::contains);
+    return header(request, "Origin").filter(it -> all().contains(it));
   }
 
   /**

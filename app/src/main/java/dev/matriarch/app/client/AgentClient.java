@@ -186,9 +186,9 @@ public final class AgentClient implements AutoCloseable {
             new CliFailure("no member reports replication slots. Patroni does not report them."));
   }
 
-  /** As this member sees them; none if it does not report them. */
-  public List<SlotRow> slots(ClusterReport.Member member) {
-    return member.knownApiUrl().flatMap(it -> slots(Connection.address(it))).orElse(List.of());
+  /** As this member sees them; empty if it does not report them. */
+  public Optional<List<SlotRow>> slots(ClusterReport.Member member) {
+    return member.knownApiUrl().flatMap(it -> slots(Connection.address(it)));
   }
 
   private Optional<List<SlotRow>> slots(URI agent) {

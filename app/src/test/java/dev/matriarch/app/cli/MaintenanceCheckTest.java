@@ -25,7 +25,7 @@ class MaintenanceCheckTest {
           "witness", "\"role\": \"replica\", \"state\": \"stopped\"",
           "lost", "\"role\": \"replica\", \"state\": \"not heard\"");
 
-  private final Map<String, String> responses = new HashMap<>();
+  private final Map<String, String> responses = new HashMap<>(Map.of("/slots", "[]"));
 
   private static String standby(String role, String state, String more) {
     return "\"host\": \"h\", \"role\": \"%s\", \"state\": \"%s\", %s".formatted(role, state, more);
@@ -111,6 +111,13 @@ class MaintenanceCheckTest {
         check(name + " check", "sync", "sync", ""),
         status,
         status == 0 ? "can spare" : "logical slot cdc");
+  }
+
+  @Test
+  void slotsThatCannotBeReadAreNotTakenForNone() throws IOException {
+    responses.remove("/slots");
+
+    expect(check("db1 check", "sync", "sync", ""), 1, "does not report its replication slots");
   }
 
   @Test

@@ -39,10 +39,10 @@ public final class AbsenceRules {
   /**
    * Why the member cannot go now. Its own health counts too, unless it is in maintenance mode.
    *
-   * @param slots as the leader sees them
+   * @param slots as the leader sees them; empty if it has not answered
    */
   public static Optional<String> obstacle(
-      ClusterReport cluster, List<SlotRow> slots, Member member) {
+      ClusterReport cluster, Optional<List<SlotRow>> slots, Member member) {
     var serving = cluster.only(it -> !(it.equals(member) && isInMaintenance(it)));
     return Optional.of("the cluster is paused")
         .filter(_ -> cluster.pause())
@@ -50,7 +50,10 @@ public final class AbsenceRules {
         .or(() -> RollingRestartRules.healthProblem(serving))
         .or(() -> missingStandby(cluster, member))
         .or(() -> condition(serving, member))
-        .or(() -> slotAtRisk(slots, member))
+        .or(() ->
+            slots.isPresent()
+                ? slotAtRisk(slots.get(), member)
+                : Optional.of("the leader does not report its replication slots"))
         .or(() -> runningBackup(member));
   }
 

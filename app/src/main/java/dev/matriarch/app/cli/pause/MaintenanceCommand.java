@@ -132,7 +132,7 @@ public final class MaintenanceCommand extends ChangeCommand {
 
   private Optional<String> obstacle(AgentClient agents) {
     var cluster = agents.cluster();
-    var slots = cluster.leader().map(agents::slots).orElse(List.of());
+    var slots = cluster.leader().flatMap(agents::slots);
     return AbsenceRules.obstacle(cluster, slots, member(cluster.members()));
   }
 

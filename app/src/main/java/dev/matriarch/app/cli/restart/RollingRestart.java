@@ -30,7 +30,7 @@ public final class RollingRestart {
     this.out = out;
     this.order = order;
     this.before = cluster;
-    slotsBefore = agents.slots(cluster.leader().orElseThrow());
+    slotsBefore = agents.slots(cluster.leader().orElseThrow()).orElse(List.of());
   }
 
   /**
@@ -132,7 +132,9 @@ public final class RollingRestart {
             + (isPrimary ? ", which restarts it" : ""));
     order
         .waiting()
-        .until(() -> RollingRestartRules.slotsNotRecovered(slotsBefore, agents.slots(leader)));
+        .until(() ->
+            RollingRestartRules.slotsNotRecovered(
+                slotsBefore, agents.slots(leader).orElse(List.of())));
     var start = ServerStart.of(agents, leader);
     var reply =
         new SlowSwitchover(agents, Kind.SWITCHOVER, Optional.of(leader.name()), out)

@@ -129,6 +129,13 @@ class MaintenanceCheckTest {
   }
 
   @Test
+  void aLeaderThatCannotLookForLossesIsNotSpared() throws IOException {
+    responses.put("/check-switchover", "404 not found");
+
+    expect(check("db1 check", "sync", "sync", ""), 1, "could not check db1 for unlogged tables");
+  }
+
+  @Test
   void itWaitsOnlyWithATimeout() throws IOException {
     expect(
         check("db2 check --timeout 1", "sync", "sync", "\"pause\": true,"),

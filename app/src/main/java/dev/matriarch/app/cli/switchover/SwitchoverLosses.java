@@ -8,6 +8,7 @@ import dev.matriarch.protocol.response.SwitchoverCheck;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Names what a switchover would discard, before the operator is asked. */
 public final class SwitchoverLosses {
@@ -15,11 +16,18 @@ public final class SwitchoverLosses {
 
   /** A failed check is only a warning: the leader's trouble may be the reason to leave it. */
   public static void print(AgentClient agents, ClusterReport.Member leader, PrintWriter out) {
-    warnings(agents, leader).forEach(it -> out.println("Warning: " + PlainText.line(it)));
+    ask(agents, leader)
+        .orElse(List.of())
+        .forEach(it -> out.println("Warning: " + PlainText.line(it)));
   }
 
-  /** Sentences for the operator; also if the leader could not be checked. */
+  /** For unattended work, which must not go on unless the leader was checked. */
   public static List<String> warnings(AgentClient agents, ClusterReport.Member leader) {
+    return ask(agents, leader).orElseGet(() -> doubt(leader, "its agent has no such check"));
+  }
+
+  /** Sentences for the operator; empty if the leader runs Patroni or an older agent. */
+  private static Optional<List<String>> ask(AgentClient agents, ClusterReport.Member leader) {
     try {
       var reply =
           agents.post(
@@ -28,11 +36,11 @@ public final class SwitchoverLosses {
               Map.of(),
               SwitchoverCheck.TIMEOUT);
       if (reply.status() == 200) {
-        return reply.as(SwitchoverCheck.class).warnings();
+        return Optional.of(reply.as(SwitchoverCheck.class).warnings());
       }
-      return reply.isUnknownRequest() ? List.of() : doubt(leader, reply.text());
+      return reply.isUnknownRequest() ? Optional.empty() : Optional.of(doubt(leader, reply.text()));
     } catch (CliFailure e) {
-      return doubt(leader, String.valueOf(e.getMessage()));
+      return Optional.of(doubt(leader, String.valueOf(e.getMessage())));
     }
   }
 

@@ -27,12 +27,16 @@ class EtcdPageTest {
       cluster.useOwnEtcd();
       cluster.startAll();
       var leader = cluster.awaitHealthy();
+      var guarded = leader.guarded().orElseThrow();
+      long[] processes = {
+        leader.agentPid().orElseThrow(), guarded.guardian(), guarded.postmaster()
+      };
       for (var server : List.of(leader, cluster.others(leader).getFirst())) {
         browser.open("http://%s/ui".formatted(server.place().rest()));
         browser.awaitText(".leads h3", leader.name());
         // The page needs a moment to hear the leader, which no element shows.
         browser.await("performance.now() > 3000");
-        OsProcess.signal("STOP", cluster.processes(leader));
+        OsProcess.signal("STOP", processes);
         try {
           browser.awaitText("#wellbeing h1", "State unknown");
           browser.value(
@@ -46,7 +50,7 @@ class EtcdPageTest {
           assertThat(browser.value("weights.filter((it) => it !== 'unknown').join()").asText())
               .isEmpty();
         } finally {
-          OsProcess.signal("CONT", cluster.processes(leader));
+          OsProcess.signal("CONT", processes);
         }
         assertThat(browser.awaitText("#source", "live from")).isLessThan(Duration.ofSeconds(15));
       }

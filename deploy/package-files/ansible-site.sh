@@ -142,12 +142,12 @@ replace_leader() {
   step "replacing the leader, $old, with node4"
   mark_absent "$old"
   expect 'a run that leaves out HAProxy removes no member' play_fails 'has not updated HAProxy' --limit matriarch
-  mapfile -t nodes < <(without "$old")
   sed -i "/^    node3:/r "<(page_yaml 'matriarch_state: absent' | grep node4) "$inventory"
   sed -i 's/owner: reports, extensions: .hstore./state: absent/' "$inventory"
   on "${nodes[1]}" systemctl -q disable --now matriarch-backup-test.timer
   expect_plan 'adds the member node4' "switches over, and removes the member $old" 'updates HAProxy' 'item=reports' \
     'matriarch-backup-test.timer will be enabled'
+  mapfile -t nodes < <(without "$old")
   agents=$(for_all agent_start)
   pipelining=0 expect 'the run succeeds' play --diff -vvv
   expect 'no other agent was restarted' same "$agents" "$(for_all agent_start)"

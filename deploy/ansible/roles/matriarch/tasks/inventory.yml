@@ -31,6 +31,25 @@
       - found: "{{ matriarch_hosts | map(attribute='name') | unique(case_sensitive=true) | list | length < matriarch_hosts | length }}"
         text: Two hosts have the same matriarch_name. A new host needs a name of its own, even if the old one is absent.
 
+# Use matriarch_roles in no condition before this task: an error in a template prints the variable, with all its passwords.
+- name: Read matriarch_roles and matriarch_databases
+  ansible.builtin.set_fact:
+    matriarch_wanted: "{{ matriarch_roles | matriarch_declared(matriarch_databases) }}"
+  register: matriarch_declaration
+  no_log: true
+  ignore_errors: true
+  run_once: true # noqa: run-once[task]
+
+- name: Check matriarch_roles and matriarch_databases
+  ansible.builtin.assert:
+    that: not matriarch_declaration.failed and matriarch_wanted.problems | length == 0
+    fail_msg: >-
+      {{ matriarch_wanted.problems if not matriarch_declaration.failed else
+      'matriarch_roles or matriarch_databases cannot be evaluated. The error is hidden, because it can show passwords.'
+      ~ ' Look for an undefined variable, a wrong vault password, or a password with braces that is not marked !unsafe.' }}
+    quiet: true
+  run_once: true # noqa: run-once[task]
+
 - name: Leave an absent host out of the play
   ansible.builtin.meta: end_host
   when: inventory_hostname in matriarch_absent

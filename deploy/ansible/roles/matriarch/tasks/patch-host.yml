@@ -58,6 +58,11 @@
       ansible.builtin.command: systemctl start matriarch
       changed_when: false
 
+    - name: Wait until the agent has joined the others
+      ansible.builtin.command:
+        argv: "{{ matriarch_patch_check }}"
+      changed_when: false
+
 - name: Restart what runs replaced files
   ansible.builtin.command:
     argv: "{{ matriarch_restarts[item] }}"

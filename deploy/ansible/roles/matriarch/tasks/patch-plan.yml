@@ -43,13 +43,13 @@
 
 - name: Check that the play has exactly the members
   ansible.builtin.assert:
-    that: matriarch_patch_round | map(attribute='name') | sort == matriarch_listed
+    that: matriarch_patch_round | map(attribute='name') | sort == matriarch_patch_names
     fail_msg: >-
-      The play must reach exactly the members: {{ matriarch_listed | join(', ') }}.
+      The play must reach exactly the members: {{ matriarch_patch_names | join(', ') }}.
       Do not use --limit, and run site.yml after a change of the inventory.
     quiet: true
   vars:
-    matriarch_listed: "{{ matriarch_patch_list.stdout | from_json | map(attribute='Member') | sort }}"
+    matriarch_patch_names: "{{ matriarch_patch_list.stdout | from_json | map(attribute='Member') | sort }}"
 
 - name: Check that the host can be patched
   ansible.builtin.assert:

@@ -44,7 +44,9 @@
       register: matriarch_remaining
       changed_when: false
       vars:
-        matriarch_now: "{{ matriarch_remaining.stdout | from_json | selectattr('Member', 'in', matriarch_members | map(attribute='name') | list) | list }}"
+        matriarch_now: >-
+          {{ matriarch_remaining.stdout | default('[]', true) | from_json
+          | selectattr('Member', 'in', matriarch_members | map(attribute='name') | list) | list }}
         matriarch_servers: "{{ matriarch_now | selectattr('Member', 'in', matriarch_members | rejectattr('witness') | map(attribute='name') | list) | list }}"
       until: >-
         matriarch_remaining is success and matriarch_now | rejectattr('State', 'eq', 'not heard') | list | length == matriarch_members | length
@@ -82,7 +84,7 @@
       when: matriarch_on_host.rc | default(1) == 0
 
     # The command only warns if it cannot change pg_hba or revoke the certificates.
-    - name: Run matriarch member remove
+    - name: Run matriarch member remove; after a warning, repeat that command yourself
       ansible.builtin.command:
         argv: [matriarch, member, remove, --force, "{{ matriarch_leaver.name }}"]
       register: matriarch_removal

@@ -11,7 +11,8 @@
   vars:
     matriarch_outdated: >-
       {{ matriarch_versions.stdout | regex_findall('(?m)^(.+): agent ([^,]+),')
-      | rejectattr('1', 'eq', matriarch_versions.stdout.split()[1]) | map('first') | list }}
+      | rejectattr('1', 'eq', matriarch_versions.stdout.split()[1]) | map('first')
+      | select('in', matriarch_installed | map(attribute='name') | list) | list }}
   block:
     # Restarting the service would also stop PostgreSQL.
     - name: Restart the agents that run another version

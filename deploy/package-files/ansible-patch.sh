@@ -111,6 +111,7 @@ ansible_patch() {
   expect 'it has patched only the former leader' same "$former:on $former:off " "$(maintenance_order)"
   await_healthy
   expect 'there was exactly one switchover' same $((timeline + 1)) "$(leader_timeline)"
+  expect 'each server was restarted' not grep -Fx "$starts" <(server_starts)
   expect "only ${standbys[0]} was rebooted" same "${standbys[0]}" "$(<"$work/rebooted")"
   for node in "${nodes[@]}"; do
     expect "$node is patched" is_patched "$node"

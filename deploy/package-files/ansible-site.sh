@@ -144,10 +144,10 @@ replace_leader() {
   expect 'a run that leaves out HAProxy removes no member' play_fails 'has not updated HAProxy' --limit matriarch
   sed -i "/^    node3:/r "<(page_yaml 'matriarch_state: absent' | grep node4) "$inventory"
   sed -i 's/owner: reports, extensions: .hstore./state: absent/' "$inventory"
-  on "${nodes[1]}" systemctl -q disable --now matriarch-backup-test.timer
+  on "$(without "$old" | tail -n 1)" systemctl -q disable --now matriarch-backup-test.timer
   expect_plan 'adds the member node4' "switches over, and removes the member $old" 'updates HAProxy' 'item=reports' \
     'matriarch-backup-test.timer will be enabled'
-  mapfile -t nodes < <(without "$old")
+  forget_host "$old"
   agents=$(for_all agent_start)
   pipelining=0 expect 'the run succeeds' play --diff -vvv
   expect 'no other agent was restarted' same "$agents" "$(for_all agent_start)"
@@ -157,6 +157,7 @@ replace_leader() {
   expect 'the absent database is dropped' same 'gitea miniflux' "$(as_superuser 'SELECT datname FROM pg_database WHERE oid >= 16384 ORDER BY 1' | xargs)"
   expect "HAProxy's file is what the cluster prints" has_current_routes
   await 60 haproxy_uses node4
+  expect "no access rule names $old" not grep -F "${address[$old]}/32" <(on node4 matriarch show-config)
   expect "PostgreSQL is stopped on $old" is_shut_down "$old"
   expect 'no service of the member starts there again' not on "$old" systemctl is-enabled matriarch matriarch-backup-full.timer prometheus-postgres-exporter
   expect 'it keeps its data' on "$old" test -e "$data/global/pg_control"
@@ -168,12 +169,12 @@ patch_site() {
   check_exporters "${nodes[@]}"
 }
 
-lose_leader() {
+remove_dead_leader() {
   local lost
   lost=$(leader)
   step "killing the host of the leader, $lost"
   kill_host "$lost"
-  mapfile -t nodes < <(without "$lost")
+  forget_host "$lost"
   expect_no_lost_write
   expect 'an unreachable host stops the playbook' play_fails UNREACHABLE
   expect 'and stays a member' grep -w "$lost" <(member_names)
@@ -213,6 +214,6 @@ check_site() {
   while_they_write 1 2 replace_leader
   while_they_write 1 0 patch_site
   while_they_write 0 1 keep_other_haproxy
-  lose_leader
+  remove_dead_leader
   expect_no_password
 }

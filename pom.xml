@@ -109,6 +109,11 @@
         <version>1.4.10</version>
       </dependency>
       <dependency>
+        <groupId>com.typesafe</groupId>
+        <artifactId>ssl-config-core_${scala.binary}</artifactId>
+        <version>0.7.2</version>
+      </dependency>
+      <dependency>
         <groupId>at.yawk.lz4</groupId>
         <artifactId>lz4-java</artifactId>
         <version>1.17.1</version>

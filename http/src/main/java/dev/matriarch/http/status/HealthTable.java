@@ -179,11 +179,28 @@ final class HealthTable {
 
   /** Whether a new connection can read. */
   private static boolean serves(NodeSnapshot snapshot) {
+    if (holdsStatements(snapshot)) {
+      return false;
+    }
     return switch (snapshot.view().detail().service()) {
       case AS_OBSERVED -> snapshot.running();
       case FAILING -> false;
       case RUNNING, STREAMING -> true;
     };
+  }
+
+  /** On a former primary, the commit guard makes statements wait until it follows a leader. */
+  private static boolean holdsStatements(NodeSnapshot snapshot) {
+    var self = snapshot.view().self();
+    return self.role() == PgRole.REPLICA
+        && !snapshot.holdsLock()
+        && replicationState(snapshot).isEmpty()
+        && snapshot
+            .view()
+            .record()
+            .filter(it -> it.sync().isPresent() && !it.followsSource())
+            .filter(it -> it.elected().equals(Optional.of(self.node())))
+            .isPresent();
   }
 
   /** A standby leader has its role as soon as it has data, which may take long to start. */

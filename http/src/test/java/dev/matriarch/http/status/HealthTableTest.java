@@ -157,6 +157,20 @@ class HealthTableTest {
   }
 
   @Test
+  void aFormerPrimaryGetsNoReadersWhileItsStatementsWait() {
+    var former = Views.leader().role(PgRole.REPLICA).holdsLease(false);
+    var asynchronous = former.picture();
+    var waiting = former.sync("quorum").picture();
+    var following = former.replicationState("streaming").picture();
+    var other = Views.replica().sync("quorum").replicationState("").picture();
+    for (var path : List.of("/replica", "/read-only", "/health")) {
+      assertThat(HealthTable.isHealthy(path, NO_QUERY, waiting)).as(path).isFalse();
+      assertThat(List.of(asynchronous, following, other))
+          .allMatch(it -> HealthTable.isHealthy(path, NO_QUERY, it), path);
+    }
+  }
+
+  @Test
   void aReplicaThatDoesNotAnswerGetsNoReaders() {
     var picture = Views.replica().hanging().picture();
     for (var path : List.of("/replica", "/read-only", "/async", "/health")) {

@@ -13,6 +13,8 @@ import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -55,8 +57,7 @@ public final class ConfigurationReview {
         FROM pg_db_role_setting, unnest(setconfig) pair WHERE setdatabase = 0 AND setrole = 0\
       """;
 
-  private static final String LOADED_AT =
-      "SELECT (extract(epoch FROM pg_conf_load_time()) * 1000)::bigint";
+  private static final String LOADED_AT = "SELECT pg_conf_load_time()";
 
   private final PostgresHost host;
 
@@ -77,8 +78,11 @@ public final class ConfigurationReview {
    * that the server has rejected.
    *
    * @param restartPending whether a trial start is worth its cost
+   * @param readAt when an older session has read the files. It does so at its next statement, so it
+   *     can accept a reload that the postmaster has rejected a moment earlier
    */
-  public List<String> problems(DynamicSettings dynamic, boolean restartPending)
+  public List<String> problems(
+      DynamicSettings dynamic, boolean restartPending, Optional<Instant> readAt)
       throws SQLException, IOException {
     var place = ConfLocation.of(host.settings());
     var problems = new ArrayList<String>();
@@ -87,7 +91,9 @@ public final class ConfigurationReview {
       var errors = Sql.rows(connection, FILE_ERRORS, Sql::columns);
       errors.forEach(
           it -> problems.add("PostgreSQL cannot load its configuration: " + it.getFirst()));
-      if (wasRejected && errors.isEmpty() && isUnread(connection, place)) {
+      var written = Files.getLastModifiedTime(place.main()).toInstant();
+      var wasAsked = wasRejected || readAt.filter(written::isBefore).isPresent();
+      if (wasAsked && errors.isEmpty() && written.isAfter(loadedAt(connection))) {
         var _ = new PgReload(host.dataDir()).run();
       }
       wasRejected = !errors.isEmpty();
@@ -111,10 +117,10 @@ public final class ConfigurationReview {
     return problems;
   }
 
-  private static boolean isUnread(Connection connection, ConfLocation place)
-      throws SQLException, IOException {
-    long loadedAt = Sql.row(connection, LOADED_AT, row -> row.getLong(1));
-    return Files.getLastModifiedTime(place.main()).toMillis() > loadedAt;
+  /** A new session inherits the postmaster's time. */
+  private static Instant loadedAt(Connection connection) throws SQLException {
+    return Sql.row(connection, LOADED_AT, row -> row.getObject(1, OffsetDateTime.class))
+        .toInstant();
   }
 
   /** The values are left out: the status is public, and they may be secrets. */

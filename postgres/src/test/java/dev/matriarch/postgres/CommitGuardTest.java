@@ -155,7 +155,7 @@ class CommitGuardTest {
     }
     assertThat(pendingAfterReload(dynamic))
         .containsExactly(new PendingParameter(LIBRARIES, "", "auto_explain"));
-    assertThat(new ConfigurationReview(server.postgres).problems(dynamic, true)).isEmpty();
+    assertThat(new ConfigurationReview(server.postgres).problems(dynamic, true, Optional.empty())).isEmpty();
 
     PgFixture.assertDone(server.restart(dynamic));
     assertThat(isExplaining()).isTrue();
@@ -196,7 +196,7 @@ class CommitGuardTest {
   void anOverrideOfTheConfiguredListIsNamed() throws Exception {
     host.execute("ALTER SYSTEM SET %s = pg_prewarm".formatted(LIBRARIES));
 
-    assertThat(new ConfigurationReview(server.postgres).problems(EXPLAINING, false))
+    assertThat(new ConfigurationReview(server.postgres).problems(EXPLAINING, false, Optional.empty()))
         .anyMatch(it -> it.startsWith("ALTER SYSTEM overrides the configured " + LIBRARIES));
   }
 
@@ -215,14 +215,14 @@ class CommitGuardTest {
   void aFallbackToThePreviousListKeepsTheLibrary() throws Exception {
     PgFixture.assertDone(server.restart(EXPLAINING));
     var configuration = new ConfigurationReview(server.postgres);
-    assertThat(configuration.problems(EXPLAINING, false)).isEmpty();
+    assertThat(configuration.problems(EXPLAINING, false, Optional.empty())).isEmpty();
     var broken = GuardedServer.dynamic(Map.of(LIBRARIES, "gone"));
 
     PgFixture.assertDone(server.restart(broken));
 
     assertThat(isExplaining()).isTrue();
     assertThat(review(broken)).isEmpty();
-    assertThat(configuration.problems(broken, false).toString()).contains("with the previous");
+    assertThat(configuration.problems(broken, false, Optional.empty()).toString()).contains("with the previous");
     crashAndRecoverWithoutTheLibrary();
   }
 

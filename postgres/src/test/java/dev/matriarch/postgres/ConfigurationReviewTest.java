@@ -10,6 +10,7 @@ import dev.matriarch.postgres.fence.StandbyFence;
 import dev.matriarch.postgres.file.ParameterText;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.sql.StatusQuery;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -84,7 +86,7 @@ class ConfigurationReviewTest {
     PgFixture.assertDone(
         writeForStart(List.of("# a", "host all \\", " all all md5", "hots a b c d")));
     assertThat(host.dataDir().resolve("pg_hba.conf")).content().doesNotContain("hots");
-    assertThat(review.problems(host.dynamic(), false))
+    assertThat(review.problems(host.dynamic(), false, Optional.empty()))
         .singleElement()
         .asString()
         .contains("line 4");
@@ -93,7 +95,7 @@ class ConfigurationReviewTest {
   @Test
   void aMissingBaseFileIsReportedAndCreatedAgain() throws Exception {
     Files.delete(host.dataDir().resolve("postgresql.base.conf"));
-    assertThat(review.problems(host.dynamic(), false))
+    assertThat(review.problems(host.dynamic(), false, Optional.empty()))
         .singleElement()
         .asString()
         .contains("cannot load", "postgresql.base.conf");
@@ -114,8 +116,39 @@ class ConfigurationReviewTest {
     } finally {
       Files.writeString(base, good);
     }
-    assertThat(review.problems(host.dynamic(), false)).isEmpty();
+    assertThat(review.problems(host.dynamic(), false, Optional.empty())).isEmpty();
     TestHost.eventually("the new value", () -> host.answers("SHOW work_mem", "8MB"));
+  }
+
+  @Test
+  void aReloadThatOnlyAnOlderSessionHasAcceptedIsRepeated() throws Exception {
+    var base = host.dataDir().resolve("postgresql.base.conf");
+    var good = Files.readString(base);
+    var log = host.postgres.resources().guardian().serverLog();
+    try (var query = new StatusQuery(host.postgres::local, TestHost.PATIENCE)) {
+      var before = loaded(query).readAt();
+      var logged = Files.readString(log).length();
+      Files.writeString(base, "this is no setting\n");
+      try {
+        var changed = dynamic(Map.of("work_mem", "9MB"), HBA);
+        PgFixture.assertDone(host.postgres.configure(changed, RestoreLimit.NONE));
+        TestHost.eventually(
+            "the rejection",
+            () -> Files.readString(log).indexOf("no changes were applied", logged) >= 0);
+      } finally {
+        Files.writeString(base, good);
+      }
+      var readAt = loaded(query).readAt();
+      assertThat(readAt).isAfter(before);
+      assertThat(host.query("SHOW work_mem")).isNotEqualTo("9MB");
+
+      assertThat(review.problems(host.dynamic(), false, Optional.of(readAt))).isEmpty();
+      TestHost.eventually("the new value", () -> host.answers("SHOW work_mem", "9MB"));
+    }
+  }
+
+  private static LoadedFiles loaded(StatusQuery query) {
+    return ((StatusQuery.Answer.Answered) query.ask()).status().loaded().orElseThrow();
   }
 
   @Test
@@ -184,7 +217,7 @@ class ConfigurationReviewTest {
     var changed = dynamic(Map.of("shared_preload_libraries", "gone"), HBA);
     try {
       restart(changed);
-      assertThat(review.problems(changed, false).toString())
+      assertThat(review.problems(changed, false, Optional.empty()).toString())
           .contains("started with the previous shared_preload_libraries", "\"gone\"");
       assertThat(host.query("SHOW matriarch.commit_guard")).isEqualTo("on");
       try (var query = new StatusQuery(host.postgres::local, TestHost.PATIENCE)) {
@@ -208,13 +241,13 @@ class ConfigurationReviewTest {
     var changed = dynamic(parameters, HBA);
     try {
       restart(logged);
-      assertThat(review.problems(logged, false)).isEmpty();
+      assertThat(review.problems(logged, false, Optional.empty())).isEmpty();
       configure(parameters, HBA);
       for (var start = 0; start < 2; start++) {
         restart(changed);
         assertThat(host.query("SHOW " + name)).endsWith(previous);
         assertThat(host.query("SHOW work_mem")).isEqualTo("7MB");
-        assertThat(review.problems(changed, false))
+        assertThat(review.problems(changed, false, Optional.empty()))
             .singleElement()
             .asString()
             .contains("started with the previous " + name);
@@ -222,7 +255,7 @@ class ConfigurationReviewTest {
     } finally {
       restart(host.dynamic());
     }
-    assertThat(review.problems(host.dynamic(), false)).isEmpty();
+    assertThat(review.problems(host.dynamic(), false, Optional.empty())).isEmpty();
   }
 
   /** Without the collector, nothing opens the log directory. */
@@ -236,13 +269,13 @@ class ConfigurationReviewTest {
       Files.writeString(
           operators, original + "logging_collector = on\nlog_directory = '/proc/none'\n");
       restart(before);
-      assertThat(review.problems(before, false)).isEmpty();
+      assertThat(review.problems(before, false, Optional.empty())).isEmpty();
       assertThat(new StartFallback(host.postgres).previous()).isEmpty();
       configure(Map.of(), HBA);
       for (var start = 0; start < 2; start++) {
         restart(after);
         assertThat(host.query("SHOW logging_collector")).isEqualTo("off");
-        assertThat(review.problems(after, false))
+        assertThat(review.problems(after, false, Optional.empty()))
             .singleElement()
             .asString()
             .contains("started with the previous logging_collector");
@@ -251,7 +284,7 @@ class ConfigurationReviewTest {
       Files.writeString(operators, original);
       restart(host.dynamic());
     }
-    assertThat(review.problems(host.dynamic(), false)).isEmpty();
+    assertThat(review.problems(host.dynamic(), false, Optional.empty())).isEmpty();
     assertThat(new StartFallback(host.postgres).previous()).isEmpty();
   }
 
@@ -261,13 +294,13 @@ class ConfigurationReviewTest {
     var fallback = new StartFallback(host.postgres);
     try {
       restart(before);
-      review.problems(before, false);
+      review.problems(before, false, Optional.empty());
       configure(Map.of(), HBA);
       assertThat(fallback.previous()).isEqualTo(Map.of("shared_preload_libraries", "auto_explain"));
     } finally {
       restart(host.dynamic());
     }
-    review.problems(host.dynamic(), false);
+    review.problems(host.dynamic(), false, Optional.empty());
     assertThat(fallback.previous()).isEmpty();
   }
 
@@ -327,7 +360,7 @@ class ConfigurationReviewTest {
       throws Exception {
     var dynamic = dynamic(parameters, hba);
     PgFixture.assertDone(host.postgres.configure(dynamic, RestoreLimit.NONE));
-    return review.problems(dynamic, true);
+    return review.problems(dynamic, true, Optional.empty());
   }
 
   private Outcome writeForStart(List<String> hba) {

@@ -11,7 +11,9 @@ import dev.matriarch.postgres.condition.RepeatedCheck;
 import dev.matriarch.postgres.conf.ConfLocation;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.condition.ConditionCode;
+import dev.matriarch.protocol.lifecycle.server.FileRules;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -48,7 +50,8 @@ public final class ConfigurationWatch {
       boolean hasPatroni,
       PostgresSettings own,
       Instant startedAt,
-      boolean restartPending) {}
+      boolean restartPending,
+      Optional<Instant> readAt) {}
 
   private record Reviewed(Subject subject, List<Long> modified, Duration at, List<String> found) {}
 
@@ -72,6 +75,11 @@ public final class ConfigurationWatch {
         && node.postgres().observed().map(Observation::seen).orElse(null)
             instanceof Observation.Seen.Up(var status, _)) {
       var pending = !status.pendingRestart().isEmpty();
+      // Otherwise the time stands still, so that the loss of the leader begins no review.
+      var readAt =
+          FileRules.mayRepeat(node)
+              ? status.loaded().map(LoadedFiles::readAt)
+              : last.get().flatMap(it -> it.subject().readAt());
       var subject =
           new Subject(
               node.dynamic(),
@@ -82,7 +90,8 @@ public final class ConfigurationWatch {
               !node.members().all().values().stream().allMatch(MemberStatus::runsMatriarch),
               host.settings(),
               status.startedAt(),
-              pending);
+              pending,
+              readAt);
 
       checks.run(now, () -> check(subject, now));
     } else {
@@ -112,7 +121,9 @@ public final class ConfigurationWatch {
         .isPresent()) {
       return;
     }
-    var found = new ArrayList<>(review.problems(subject.dynamic(), subject.restartPending()));
+    var found =
+        new ArrayList<>(
+            review.problems(subject.dynamic(), subject.restartPending(), subject.readAt()));
     found.addAll(droppedKeys(subject));
     found.stream().filter(it -> !before.contains(it)).forEach(LOG::warn);
     for (var number = 0; number < SHOWN_MAX; number++) {

@@ -24,6 +24,7 @@ import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -119,7 +120,7 @@ class FirstWalFileTest {
   }
 
   private void look(Observation.Seen seen, Duration now) {
-    node.see(Samples.loaded(seen, new LoadedFiles(0, true, false)));
+    node.see(Samples.loaded(seen, new LoadedFiles(0, Instant.EPOCH, true, false)));
     file.look(node.state, now);
   }
 

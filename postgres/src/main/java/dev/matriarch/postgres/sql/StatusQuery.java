@@ -23,6 +23,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -59,7 +60,7 @@ public final class StatusQuery implements AutoCloseable {
              (SELECT system_identifier::text FROM pg_control_system()),
              current_setting('server_version_num')::int,
              extract(epoch FROM pg_postmaster_start_time()) * 1000,
-             pg_conf_load_time()::text,
+             pg_conf_load_time(),
              CASE WHEN NOT r.standby THEN pg_walfile_name(pg_current_wal_lsn()) END,
              CASE WHEN NOT r.standby THEN pg_current_wal_lsn()::text END,
              CASE WHEN NOT r.standby THEN pg_current_wal_flush_lsn()::text END,
@@ -154,7 +155,7 @@ public final class StatusQuery implements AutoCloseable {
    * A cache that is valid until the next reload. Scanning all settings takes longer than the rest
    * of the status query.
    */
-  private record Configuration(String readAt, List<PendingParameter> pendingRestart) {}
+  private record Configuration(Instant readAt, List<PendingParameter> pendingRestart) {}
 
   private final Supplier<PgConnection> target;
   private final Duration timeout;
@@ -269,30 +270,32 @@ public final class StatusQuery implements AutoCloseable {
     try (var statement = connection.prepareStatement(SQL);
         var row = statement.executeQuery()) {
       row.next();
+      var readAt = row.getObject(5, OffsetDateTime.class).toInstant();
       return new InstanceStatus(
           row.getString(2),
           row.getInt(3),
           Instant.ofEpochMilli(row.getLong(4)),
           role(row),
-          pendingRestart(connection, row.getString(5)),
+          pendingRestart(connection, readAt),
           StatusLists.walSenders(text(row, 23)),
           StatusLists.slots(text(row, 24)),
-          loaded(row));
+          loaded(row, readAt));
     }
   }
 
-  private static Optional<LoadedFiles> loaded(ResultSet row) throws SQLException {
+  private static Optional<LoadedFiles> loaded(ResultSet row, Instant readAt) throws SQLException {
     var revision = row.getString("revision");
     return revision == null || !REVISION.matcher(revision).matches()
         ? Optional.empty()
         : Optional.of(
             new LoadedFiles(
                 Long.parseLong(revision),
+                readAt,
                 row.getBoolean("skips_zero_fill"),
                 row.getBoolean("keeps_segments")));
   }
 
-  private List<PendingParameter> pendingRestart(Connection connection, String readAt)
+  private List<PendingParameter> pendingRestart(Connection connection, Instant readAt)
       throws SQLException {
     var known = configuration.filter(it -> it.readAt().equals(readAt));
     if (known.isPresent()) {

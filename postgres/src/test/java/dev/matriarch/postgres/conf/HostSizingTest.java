@@ -13,6 +13,7 @@ import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -64,7 +65,7 @@ class HostSizingTest {
       TestHost.eventually("the reload", () -> host.answers("SHOW min_wal_size", "96MB"));
       assertThat(host.query("SHOW max_wal_size")).isEqualTo("1GB");
       assertThat(host.query("SHOW maintenance_work_mem")).isEqualTo("17MB");
-      assertThat(new ConfigurationReview(host.postgres).problems(SIZED, false)).isEmpty();
+      assertThat(new ConfigurationReview(host.postgres).problems(SIZED, false, Optional.empty())).isEmpty();
 
       assertThat(host.postgres.stop(true)).isInstanceOf(Outcome.Done.class);
       shrunk.refresh();

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.postgres;
 
+import java.time.Instant;
 import java.util.Set;
 
 /**
@@ -7,10 +8,12 @@ import java.util.Set;
  * into {@code postgresql.conf} as custom parameters.
  *
  * @param revision of the wanted files that they were written for
+ * @param readAt when the session that shows them has read the files
  * @param skipsZeroFill the agent has turned {@code wal_init_zero} off
  * @param keepsSegments the agent has turned {@code wal_recycle} off
  */
-public record LoadedFiles(long revision, boolean skipsZeroFill, boolean keepsSegments) {
+public record LoadedFiles(
+    long revision, Instant readAt, boolean skipsZeroFill, boolean keepsSegments) {
   public static final String REVISION = "matriarch.revision";
   public static final String SKIPS_ZERO_FILL = "matriarch.skips_zero_fill";
   public static final String KEEPS_SEGMENTS = "matriarch.keeps_segments";

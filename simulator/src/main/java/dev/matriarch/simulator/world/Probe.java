@@ -210,7 +210,7 @@ final class Probe {
             List.of(),
             senders,
             world.slots.observed(host),
-            Optional.of(new LoadedFiles(postgres.loadedRevision, false, false))),
+            Optional.of(new LoadedFiles(postgres.loadedRevision, started, false, false))),
         postgres.faults.needsHigherLimits);
   }
 

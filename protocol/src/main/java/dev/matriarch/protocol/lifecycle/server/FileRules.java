@@ -53,17 +53,19 @@ public final class FileRules {
         : Step.REPEAT;
   }
 
-  /** A repetition must neither delay a failover nor undo an operator's work in a pause. */
   public static boolean areDue(NodeState node, Duration now) {
     return switch (next(node.tasks().files(), node.postgres().loaded(), now)) {
       case NONE -> false;
       case WRITE -> true;
-      case REPEAT ->
-          node.leader().isPresent()
-              && node.fenceState() == HaView.FenceState.OPEN
-              && !node.awaitsFirstStandby(now)
-              && !node.isLeftToOperator();
+      case REPEAT -> mayRepeat(node) && !node.awaitsFirstStandby(now);
     };
+  }
+
+  /** A repetition must neither delay a failover nor undo an operator's work in a pause. */
+  public static boolean mayRepeat(NodeState node) {
+    return node.leader().isPresent()
+        && node.fenceState() == HaView.FenceState.OPEN
+        && !node.isLeftToOperator();
   }
 
   /** Begins a new revision if an input has changed. A pause or a maintenance is none. */

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.postgres.LoadedFiles;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.slot.SlotScene;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -70,7 +71,8 @@ class FileRulesTest {
   }
 
   private static Seen showing(long revision) {
-    return Samples.loaded(Samples.primary(), new LoadedFiles(revision, false, false));
+    var files = new LoadedFiles(revision, Instant.EPOCH, false, false);
+    return Samples.loaded(Samples.primary(), files);
   }
 
   private boolean configuresAfter(int seconds, Seen seen) {

@@ -8,7 +8,8 @@ import matriarch_catalog as catalog
 import matriarch_session as session
 
 KEY = "A" * 43 + "="
-EXISTING = {"roles": {"postgres": None, "old": None}, "databases": ["postgres", "old"]}
+EXISTING = {"roles": {"postgres": None, "old": None},
+            "databases": {"postgres": "postgres", "old": "old"}}
 FILES = {"cube": None, "earthdistance": None, "pg_cron": "pg_catalog"}
 
 
@@ -68,6 +69,11 @@ class Plan(unittest.TestCase):
         for declared, dropped in (([], []), ([{"name": "new"}], []), (entries, ["old"])):
             result = plan(declared, declared)
             self.assertEqual((result["dropped_roles"], result["dropped_databases"]), (dropped,) * 2)
+
+    def test_only_a_database_that_differs_is_changed(self) -> None:
+        for entry, count in (({"name": "old"}, 0), ({"name": "old", "owner": "old"}, 0),
+                             ({"name": "old", "owner": "a"}, 1), ({"name": "new"}, 1)):
+            self.assertEqual(len(plan([{"name": "a"}], [entry])["databases"]), count, entry)
 
     def test_the_clusters_roles_are_refused(self) -> None:
         for state in ("present", "absent"):

@@ -1,9 +1,10 @@
 """The verifiers, against those that PostgreSQL 15 has stored for the same passwords."""
 from __future__ import annotations
 
+import hashlib
 import unittest
 
-from matriarch_scram import PREFIX, verifier
+from matriarch_scram import PREFIX, changes, verifier
 
 # Each has the salt and the StoredKey. The first also has the ServerKey.
 STORED = {
@@ -37,3 +38,16 @@ class Verifier(unittest.TestCase):
     def test_a_verifier_is_not_hashed_again(self) -> None:
         ready = verifier("a", None, 10)
         self.assertEqual(verifier(ready, "4096:c2FsdA==", 10), ready)
+
+    def test_only_a_role_that_differs_is_changed(self) -> None:
+        salt = "10:c2FsdA=="
+        catalog = {"roles": {"old": salt, "open": None}, "iterations": 10}
+        digests = {"old": hashlib.sha256(verifier("a", salt, 1).encode()).hexdigest(), "open": None}
+        for role in ({"name": "old", "password": "a"}, {"name": "old"}, {"name": "open"},
+                     {"name": "new", "state": "absent"}):
+            self.assertEqual(changes([role], catalog, digests), {})
+        self.assertEqual(
+            changes([{"name": "old", "password": "b"}, {"name": "new"}], catalog, digests),
+            {"old": verifier("b", salt, 1), "new": None})
+        self.assertRegex(changes([{"name": "open", "password": "a"}], catalog, digests)["open"],
+                         "^SCRAM")

@@ -94,9 +94,9 @@ def plan(wanted: Mapping[str, Any], own_roles: Sequence[str], catalog: Mapping[s
          available: Mapping[str, Mapping[str, str | None]], check_mode: bool) -> dict[str, Any]:
     """The items for the modules.
 
-    catalog has the leader's roles and databases. available has, for each member, the extensions
-    whose files it has, each with the schema that it requires. "pending" is what the modules cannot
-    examine in check mode.
+    catalog has the leader's roles, and its databases with their owners. available has, for each
+    member, the extensions whose files it has, each with the schema that it requires. "pending" is
+    what the modules cannot examine in check mode.
     """
     def named(kind: str, state: str) -> list[Entry]:
         return [it for it in wanted[kind] if it["state"] == state]
@@ -139,9 +139,10 @@ def plan(wanted: Mapping[str, Any], own_roles: Sequence[str], catalog: Mapping[s
     return {
         "problems": problems,
         "pending": pending,
-        "roles": roles,
         "databases": [{"name": it["name"], "owner": it["owner"]}
-                      for it in named("databases", "present")],
+                      for it in named("databases", "present")
+                      if it["name"] not in catalog["databases"]
+                      or it["owner"] not in ("", catalog["databases"][it["name"]])],
         "extensions": extensions,
         "dropped_databases": [it["name"] for it in named("databases", "absent")
                               if it["name"] in catalog["databases"]],

@@ -7,7 +7,7 @@ import hmac
 import secrets
 import stringprep
 import unicodedata
-from typing import Any, Callable
+from typing import Any, Callable, Mapping, Sequence
 
 PREFIX = "SCRAM-SHA-256$"
 PROHIBITED = (
@@ -46,10 +46,29 @@ def verifier(password: object, stored: str | None, iterations: int) -> str:
     return f"{PREFIX}{count}:{salt}${encoded(stored_key)}:{encoded(server_key)}"
 
 
+def changes(roles: Sequence[Mapping[str, Any]] | None, catalog: Mapping[str, Any],
+            digests: Mapping[str, str | None]) -> dict[str, str | None]:
+    """The roles that are missing or have another password, each with its verifier, if any.
+
+    digests has the SHA-256 of each role's present verifier.
+    """
+    result = {}
+    for role in roles or []:
+        if role.get("state") == "absent":
+            continue
+        name, wanted = role["name"], None
+        if "password" in role:
+            wanted = verifier(role["password"], catalog["roles"].get(name), catalog["iterations"])
+        if name not in digests or (
+                wanted and hashlib.sha256(wanted.encode()).hexdigest() != digests[name]):
+            result[name] = wanted
+    return result
+
+
 def encoded(data: bytes) -> str:
     return base64.b64encode(data).decode()
 
 
 class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
-        return {"matriarch_verifier": verifier}
+        return {"matriarch_changed_roles": changes}

@@ -9,7 +9,7 @@
     # Of a verifier, only the iteration count and the salt are read. Every client that tries to log in learns them.
     query: >-
       SELECT (SELECT json_object_agg(rolname, substring(rolpassword FROM '^SCRAM-SHA-256[$]([^$]+)')) FROM pg_authid) AS roles,
-        (SELECT json_agg(datname) FROM pg_database) AS databases,
+        (SELECT json_object_agg(datname, pg_get_userbyid(datdba)) FROM pg_database) AS databases,
         (SELECT json_object_agg(name, schema) FROM pg_available_extensions JOIN pg_available_extension_versions USING (name)
           WHERE version = default_version) AS extensions,
         coalesce(current_setting('scram_iterations', true)::int, 4096) AS iterations
@@ -59,17 +59,31 @@
         fail_msg: "{{ matriarch_changes.problems }}"
         quiet: true
 
+    # A module call for each role would take an hour for 2,000 of them. A digest helps to guess a password, as a verifier does.
+    - name: Read the digests of the verifiers
+      community.postgresql.postgresql_query:
+        login_db: postgres
+        connect_params: "{{ matriarch_session }}"
+        query: SELECT json_object_agg(rolname, encode(sha256(convert_to(rolpassword, 'UTF8')), 'hex')) AS roles FROM pg_authid
+      register: matriarch_digests
+      changed_when: false
+      no_log: true
+
+    - name: Find the roles that differ
+      ansible.builtin.set_fact:
+        matriarch_verifiers: >-
+          {{ (matriarch_roles or []) | selectattr('name', 'in', matriarch_wanted.roles | map(attribute='name') | list)
+          | matriarch_changed_roles(matriarch_catalog.query_result[0], matriarch_digests.query_result[0].roles) }}
+      no_log: true
+
     # The items are only names, because Ansible prints them.
     - name: Create the roles, and set their passwords
       community.postgresql.postgresql_user:
         name: "{{ item }}"
-        password: >-
-          {{ matriarch_roles | selectattr('name', 'eq', item) | selectattr('password', 'defined') | map(attribute='password')
-          | map('matriarch_verifier', matriarch_catalog.query_result[0].roles.get(item), matriarch_catalog.query_result[0].iterations)
-          | first | default(omit) }}
+        password: "{{ matriarch_verifiers[item] | default(omit, true) }}"
         login_db: postgres
         connect_params: "{{ matriarch_leader_session }}"
-      loop: "{{ matriarch_changes.roles }}"
+      loop: "{{ matriarch_verifiers | list }}"
 
     - name: Create the databases, and set their owners
       community.postgresql.postgresql_db:

@@ -155,7 +155,8 @@ class CommitGuardTest {
     }
     assertThat(pendingAfterReload(dynamic))
         .containsExactly(new PendingParameter(LIBRARIES, "", "auto_explain"));
-    assertThat(new ConfigurationReview(server.postgres).problems(dynamic, true, Optional.empty())).isEmpty();
+    assertThat(new ConfigurationReview(server.postgres).problems(dynamic, true, Optional.empty()))
+        .isEmpty();
 
     PgFixture.assertDone(server.restart(dynamic));
     assertThat(isExplaining()).isTrue();
@@ -196,7 +197,8 @@ class CommitGuardTest {
   void anOverrideOfTheConfiguredListIsNamed() throws Exception {
     host.execute("ALTER SYSTEM SET %s = pg_prewarm".formatted(LIBRARIES));
 
-    assertThat(new ConfigurationReview(server.postgres).problems(EXPLAINING, false, Optional.empty()))
+    assertThat(
+            new ConfigurationReview(server.postgres).problems(EXPLAINING, false, Optional.empty()))
         .anyMatch(it -> it.startsWith("ALTER SYSTEM overrides the configured " + LIBRARIES));
   }
 
@@ -222,7 +224,8 @@ class CommitGuardTest {
 
     assertThat(isExplaining()).isTrue();
     assertThat(review(broken)).isEmpty();
-    assertThat(configuration.problems(broken, false, Optional.empty()).toString()).contains("with the previous");
+    assertThat(configuration.problems(broken, false, Optional.empty()).toString())
+        .contains("with the previous");
     crashAndRecoverWithoutTheLibrary();
   }
 

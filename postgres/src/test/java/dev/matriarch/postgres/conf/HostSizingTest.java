@@ -65,7 +65,8 @@ class HostSizingTest {
       TestHost.eventually("the reload", () -> host.answers("SHOW min_wal_size", "96MB"));
       assertThat(host.query("SHOW max_wal_size")).isEqualTo("1GB");
       assertThat(host.query("SHOW maintenance_work_mem")).isEqualTo("17MB");
-      assertThat(new ConfigurationReview(host.postgres).problems(SIZED, false, Optional.empty())).isEmpty();
+      assertThat(new ConfigurationReview(host.postgres).problems(SIZED, false, Optional.empty()))
+          .isEmpty();
 
       assertThat(host.postgres.stop(true)).isInstanceOf(Outcome.Done.class);
       shrunk.refresh();

@@ -101,6 +101,9 @@ keep_site() {
   expect 'it refuses rules that lock out a connected client' play_fails 'may refuse the connected client' -e '{"matriarch_access": []}'
   expect 'it refuses a list that replaces pg_hba' play_fails 'would remove' \
     -e '{"matriarch_access": null, "matriarch_config": {"postgresql": {"pg_hba": ["local all all peer"]}}}'
+  expect "it refuses the cluster's own roles" play_fails 'manages the role postgres itself' -e '{"matriarch_roles": [{"name": "postgres"}]}'
+  expect 'it drops no database that has sessions' play_fails 'is being accessed by other users' \
+    -e '{"matriarch_databases": [{"name": "gitea", "state": "absent"}]}'
   expect 'these runs have changed nothing' diff <(echo "$before") <(site_state)
 }
 

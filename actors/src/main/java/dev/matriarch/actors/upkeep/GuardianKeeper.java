@@ -80,7 +80,10 @@ public final class GuardianKeeper {
 
   public void decided(NodeState node) {
     isPaused = node.isPaused();
-    exitIsExpected = !node.work().isIdle() || (exitIsExpected && !link.postmasterRuns());
+    // A stop can end when the pid file is gone, a moment before the process.
+    var isStopped = node.work().stopBegan().isPresent() && node.postgres().postmaster().isEmpty();
+    exitIsExpected =
+        !node.work().isIdle() || (exitIsExpected && (isStopped || !link.postmasterRuns()));
     startDeadline =
         node.lease() instanceof LeaseView.Mine(_, var until, _)
                 && node.work().becomingPrimaryOn().isPresent()

@@ -17,6 +17,7 @@ import dev.matriarch.protocol.lifecycle.Samples;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
+import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -41,19 +42,28 @@ class GuardianKeeperTest {
   /** The notice of the exit may arrive after the result of the operation that caused it. */
   @ParameterizedTest
   @CsvSource({
-    "true, false, false, has exited",
-    "false, false, false, unexpectedly",
-    "false, false, true, 'was shut down cleanly, but not by the agent'",
-    "false, true, false, the leader lease has expired"
+    "CONFIGURE, true, false, false, has exited",
+    "CONFIGURE, false, false, false, unexpectedly",
+    "CONFIGURE, false, false, true, 'was shut down cleanly, but not by the agent'",
+    "CONFIGURE, false, true, false, the leader lease has expired",
+    "STOP, false, false, true, has exited"
   })
   void anExitIsUnexpectedUnlessAnOperationOrTheGuardianCausedIt(
-      boolean during, boolean afterDeadline, boolean isClean, String logged) throws Exception {
+      Operation operation, boolean during, boolean afterDeadline, boolean isClean, String logged)
+      throws Exception {
     var me = new NodeId("a");
     var node = TestSystem.node(me, Set.of(me), Map.of());
-    var idle = node.state;
     node.lease(new LeaseView.Vacant(Optional.of(Samples.record(Samples.TIMELINE))));
     node.see(Samples.standby());
-    node.begins(Operation.CONFIGURE);
+    if (operation == Operation.STOP) {
+      node.begin(new Decision.Stop(false, "a switchover"));
+    } else {
+      node.begins(operation);
+    }
+    var busy = node.state;
+    node.end();
+    var idle = node.state;
+    assertThat(idle.work().isIdle()).isTrue();
     var logger = (Logger) LoggerFactory.getLogger(GuardianKeeper.class);
     var messages = new LinkedBlockingQueue<String>();
     var lines =
@@ -77,7 +87,7 @@ class GuardianKeeperTest {
       keeper.started(guardian);
       assertThat(next(keeper, now)).isEqualTo(new NodeInput.AdoptionEnded(now));
       keeper.obey(new GuardianRules.Order.StopBefore(now.plus(TTL), TTL, Duration.ZERO));
-      keeper.decided(node.state);
+      keeper.decided(busy);
       if (!during) {
         keeper.decided(idle);
       }

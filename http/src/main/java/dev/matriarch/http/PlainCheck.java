@@ -6,8 +6,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A health check as load balancers send it: anonymous, without a body, and alone on its connection.
- * Any request that needs decoding, or has a header that could matter, is left to Pekko HTTP.
+ * A check as load balancers and monitors send it: anonymous, without a body, and alone on its
+ * connection. Any request that needs decoding, or has a header that could matter, is left to Pekko
+ * HTTP.
  */
 record PlainCheck(String method, String path, String query) {
   private static final Pattern REQUEST =
@@ -27,7 +28,7 @@ record PlainCheck(String method, String path, String query) {
   /** Empty unless the text is exactly one such request. */
   static Optional<PlainCheck> parse(String text) {
     var request = REQUEST.matcher(text);
-    if (!request.matches() || !StatusApi.isHealthCheck(request.group(2))) {
+    if (!request.matches() || !StatusApi.isPolled(request.group(2))) {
       return Optional.empty();
     }
     var closes = request.group(4).equals("0") || request.group(5) != null;

@@ -135,6 +135,9 @@ class RestServerTest {
         "OPTIONS /replica?replication_state=streaming HTTP/1.0",
         "HEAD /replica HTTP/1.0",
         "GET / HTTP/1.0",
+        "GET /patroni HTTP/1.0",
+        "GET /cluster HTTP/1.0",
+        "GET /metrics HTTP/1.0",
         "GET /replica?lag=1MB HTTP/1.1\r\nconnection: close",
         "GET /liveness HTTP/1.1\r\nUser-Agent: kube-probe\r\nConnection: close\r\nAccept: */*"
       })

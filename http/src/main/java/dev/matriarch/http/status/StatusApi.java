@@ -12,6 +12,7 @@ import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -32,6 +33,9 @@ public final class StatusApi {
   private static final String COMPATIBLE = "/compatible";
 
   private static final String PATRONI_VERSION = "4.1.4";
+
+  private static final Set<String> POLLED =
+      Set.of("/liveness", "/readiness", "/patroni", "/cluster", "/metrics");
 
   private final AgentAccess sources;
   private final Duration started;
@@ -56,10 +60,9 @@ public final class StatusApi {
     return answerWithCurrentLag(method, path, rawQuery, snapshot, now);
   }
 
-  public static boolean isHealthCheck(String path) {
-    return HealthCheck.of(path).isPresent()
-        || path.equals("/liveness")
-        || path.equals("/readiness");
+  /** Whether load balancers or monitors poll this path. */
+  public static boolean isPolled(String path) {
+    return HealthCheck.of(path).isPresent() || POLLED.contains(path);
   }
 
   /** Whether a GET of this path returns the dynamic configuration. */

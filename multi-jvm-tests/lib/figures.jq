@@ -119,16 +119,25 @@ def backup:
     ["from a promotion until the archive has the last commit before the failover",
       value("failover: last commit archived after the promotion, s"; seconds), "not measured"]);
 
-def checkedCpu($text): compared($text; "CPU per member with HAProxy, s a minute"; seconds);
-def memory: compared("idle memory per member, if three share one machine"; "idle memory per member (PSS), MiB"; "\(round) MiB");
+def mebibytes: "\(round) MiB";
 
-def cost:
-  table(["", "Matriarch", "Patroni with its etcd member"];
-    compared("idle CPU time per member and minute"; "idle CPU per member, s a minute"; seconds),
-    checkedCpu("the same with HAProxy's health checks"),
-    compared("bootstrap of three members"; "bootstrap, s"; seconds),
-    memory,
-    compared("`list`"; "list, s"; "\(. * 1000 | round) ms"));
+def sites:
+  def row($text; $figure; format): [$text, (("small", "large") as $size | compared($text; "\($size): \($figure)"; format)[1:][] | . // "")];
+  def command($name): row("`\($name)`"; "\($name), ms"; round);
+  def request($path): row("`GET \($path)`"; "GET \($path), ms"; tenths);
+  if cell(where({kind: "footprint"})) then
+    table(["", "small", "small, Patroni", "large", "large, Patroni"];
+      row("first switchover: write outage"; "first switchover: write outage, ms"; round),
+      row("later switchover: write outage"; "switchover: write outage, ms"; round),
+      row("PostgreSQL crash: write outage"; "crash: write outage, ms"; round),
+      command("switchover", "list", "topology", "history", "show-config", "dsn", "edit-config", "--help", "doctor"),
+      request("/cluster", "/patroni", "/metrics"),
+      row("loading the web UI"; "page, ms"; round),
+      row("bootstrap of three members"; "bootstrap, ms"; . / 1000 | seconds),
+      row("idle CPU time per member and minute"; "idle CPU per member, s a minute"; seconds),
+      row("the same with HAProxy's health checks"; "CPU per member with HAProxy, s a minute"; seconds),
+      row("idle memory per member, if three share one machine"; "idle memory per member (PSS), MiB"; mebibytes))
+  else table([]; empty) end;
 
 def headlines:
   def application($text; $event): [$text, (systems as $system | cell(where({kind: "driver", $system, $event}) | slowest / 1000 | seconds))];
@@ -137,15 +146,15 @@ def headlines:
     application("the primary's host dies: the slowest of nine drivers writes again after"; "dead-leader"),
     application("switchover: the longest pause of these drivers"; "switchover"),
     ["a write transaction through HAProxy, with a synchronous commit", cell("\(write("direct")) (plain server: \(write("plain")))"), "not measured"],
-    checkedCpu("idle CPU time per member and minute, with HAProxy's health checks"),
-    memory);
+    compared("idle CPU time per member and minute, with HAProxy's health checks"; "small: CPU per member with HAProxy, s a minute"; seconds),
+    compared("idle memory per member, if three share one machine"; "small: idle memory per member (PSS), MiB"; mebibytes));
 
 if any(.system != "patroni" and .part != "mode-off" and (.lost // .figures.lost // 0) > 0 or (.figures.doubly_acknowledged // 0) > 0)
 then error("a run lost a row, or had two primaries") else . end
 | {
   throughput: throughput, backup: backup,
   failover: failover, standby: standby, switchover: switchover, applications: applications, overhead: overhead,
-  routes: routes, busy: busy, cost: cost, headlines: headlines
+  routes: routes, busy: busy, sites: sites, headlines: headlines
 } as $tables
 | $page
 | gsub("<!-- figures: (?<name>[a-z]+) -->\n(?<old>(?:[|].*\n)*(?:\n!.*svg[)]\n)?)";

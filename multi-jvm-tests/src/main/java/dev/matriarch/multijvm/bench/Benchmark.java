@@ -8,6 +8,7 @@ import dev.matriarch.multijvm.bench.busy.Product;
 import dev.matriarch.multijvm.bench.clients.ClientsBench;
 import dev.matriarch.multijvm.bench.drivers.DriversBench;
 import dev.matriarch.multijvm.bench.drivers.DriversResults;
+import dev.matriarch.multijvm.bench.footprint.Footprint;
 import dev.matriarch.multijvm.bench.result.Bench;
 import dev.matriarch.multijvm.bench.result.JsonLines;
 import dev.matriarch.multijvm.bench.result.Machine;
@@ -216,10 +217,10 @@ final class Benchmark extends Program {
       return measureDrivers() ? 0 : 1;
     }
     if (scenarios.contains(FOOTPRINT)) {
+      refuseSettings(FOOTPRINT);
       compare(
           FOOTPRINT,
-          (product, count, results) ->
-              new Footprint(results, busy.isSmall()).measure(product, count, set));
+          (product, count, results) -> Footprint.measure(product, count, busy.isSmall(), results));
       return 0;
     }
     if (scenarios.contains(THROUGHPUT)) {
@@ -322,10 +323,16 @@ final class Benchmark extends Program {
     }
   }
 
-  private boolean measureDrivers() {
+  private void refuseSettings(String scenario) {
     if (!set.isEmpty()) {
-      throw wrong("--scenario drivers measures the settings of matriarch init, without --set");
+      throw wrong(
+          "--scenario %s measures the settings of matriarch init, without --set"
+              .formatted(scenario));
     }
+  }
+
+  private boolean measureDrivers() {
+    refuseSettings(DRIVERS);
     var counts = busy.runs(this, runs);
     var machine = comparison(DRIVERS, counts.keySet());
     try (var lines = lines()) {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * The clients of a run: a probe that stays with each node, writers that try the nodes in turn, and
  * a client that searches all nodes for the primary.
  */
-final class Workload implements AutoCloseable {
+public final class Workload implements AutoCloseable {
   /** Longer than any run, so that only the server ends a probe's connection. */
   private static final Duration STAY = Duration.ofMinutes(10);
 
@@ -28,7 +28,7 @@ final class Workload implements AutoCloseable {
   private static final Duration PROBE_RETRY = Duration.ofMillis(100);
   private static final Duration PROBE_PAUSE = Duration.ofMillis(3);
 
-  static final RowWriter.Plan CLIENT =
+  public static final RowWriter.Plan CLIENT =
       new RowWriter.Plan("client", Duration.ofMillis(200), Duration.ofMillis(10), RETRY);
 
   /**

@@ -20,6 +20,21 @@ public final class Initialized {
     setUp(cluster.nodes(), "trial", directory(cluster), options);
   }
 
+  /** The cluster of the production tutorial, with encrypted backups. */
+  public static void setUpWithBackups(TestCluster cluster) {
+    var key = cluster.directory("conf.d").resolve("backup-key.conf");
+    UncheckedFiles.write(key, "[global]\nrepo1-cipher-pass=%s\n".formatted("7".repeat(64)));
+    setUp(cluster, "--backup", "" + cluster.directory("backup"), "--backup-key-file", "" + key);
+    var path = Unpacked.path("pgbackrest", "newest").getParent() + ":" + System.getenv("PATH");
+    for (var node : cluster.nodes()) {
+      node.setEnvironment("PATH", path);
+      node.setEnvironment("PGBACKREST_CONFIG", node.stateDir() + "/pgbackrest.conf");
+      node.setEnvironment("PGBACKREST_CONFIG_INCLUDE_PATH", "" + key.getParent());
+      node.setEnvironment("PGBACKREST_LOCK_PATH", "" + cluster.directory("locks-" + node));
+      node.setEnvironment("PGBACKREST_LOG_LEVEL_FILE", "off");
+    }
+  }
+
   /** Makes a cluster of only these nodes, and returns the output of {@code init}. */
   public static String setUp(List<JvmNode> nodes, String scope, Path directory, String... options) {
     var init = new ArrayList<>(List.of("init", scope, "--dir", directory.toString()));

@@ -8,9 +8,7 @@ import dev.matriarch.multijvm.cluster.Initialized;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.multijvm.cluster.Unpacked;
 import dev.matriarch.multijvm.os.OsProcess;
-import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,19 +49,10 @@ class PageTest {
     assumeTrue(Files.isExecutable(Path.of("/usr/bin/pgbackrest")), "init needs pgbackrest");
     assumeTrue(Network.isPossible(), "network namespaces need root");
     cluster = TestCluster.asShipped("page", Network.Family.IPV4);
-    var key = cluster.directory("conf.d").resolve("backup-key.conf");
-    UncheckedFiles.write(key, "[global]\nrepo1-cipher-pass=%s\n".formatted("7".repeat(64)));
-    Initialized.setUp(
-        cluster, "--backup", "" + cluster.directory("backup"), "--backup-key-file", "" + key);
+    Initialized.setUpWithBackups(cluster);
     announced = Files.createFile(cluster.folder().resolve("announced"));
     Files.setPosixFilePermissions(announced, PosixFilePermissions.fromString("rw-rw-rw-"));
-    var path = Unpacked.path("pgbackrest", "newest").getParent() + ":" + System.getenv("PATH");
     for (var node : cluster.nodes()) {
-      node.setEnvironment("PATH", path);
-      node.setEnvironment("PGBACKREST_CONFIG", node.stateDir() + "/pgbackrest.conf");
-      node.setEnvironment("PGBACKREST_CONFIG_INCLUDE_PATH", "" + key.getParent());
-      node.setEnvironment("PGBACKREST_LOCK_PATH", "" + cluster.directory("locks-" + node));
-      node.setEnvironment("PGBACKREST_LOG_LEVEL_FILE", "off");
       node.edit(it -> it.replaceFirst("(username: admin\\s+password:) .*", "$1 " + PASSWORD));
       node.edit(it -> it + "\nevents: {command: tee -a %s}\n".formatted(announced));
     }

@@ -5,14 +5,17 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Launch;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.store.PatroniMember;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Three hosts with PostgreSQL that either Matriarch or Patroni manages. */
 public final class BusyCluster implements AutoCloseable {
@@ -62,12 +65,25 @@ public final class BusyCluster implements AutoCloseable {
     return hosts;
   }
 
-  /** The product's command that lists the members. */
-  public Launch list(JvmNode node) {
-    var file = hosts.folder().resolve(node.name() + ".patroni.yml").toString();
-    return patroni.isEmpty()
-        ? node.terminal("list")
-        : node.onHost(List.of(PatroniMember.program("patronictl"), "-c", file, "list"));
+  /** A command of {@code matriarch} or {@code patronictl}. */
+  public Launch command(JvmNode node, String name, String... options) {
+    if (patroni.isEmpty()) {
+      return node.terminal(name, options);
+    }
+    var words = List.of(PatroniMember.program("patronictl"), "-c", "" + patroniFile(node), name);
+    return node.onHost(Stream.concat(words.stream(), Stream.of(options)).toList());
+  }
+
+  /** Lets Patroni use the {@code pg_hba} of the dynamic configuration. */
+  public void removeOwnAccessRules(JvmNode node) {
+    var file = patroniFile(node);
+    UncheckedFiles.write(
+        file, UncheckedFiles.read(file).replaceFirst("  pg_hba:\n(    .*\n)+", ""));
+    command(node, "reload", "--force", "trial", node.name()).require();
+  }
+
+  private Path patroniFile(JvmNode node) {
+    return hosts.folder().resolve(node.name() + ".patroni.yml");
   }
 
   public void killAgent(JvmNode node) {

@@ -84,6 +84,7 @@ void _PG_init(void) {
   RegisterXactCallback(on_transaction_event, NULL);
   next_hook = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
   ProcessUtility_hook = on_utility;
+  hold_back_logical_consumers();
   /* Last, so that its wait comes before cancel requests are held. */
   hide_unconfirmed_commits();
 }

@@ -1,6 +1,17 @@
 #include "postgres.h"
 
+#include "access/xlog.h"
+#include "replication/syncrep.h"
+#include "replication/walsender_private.h"
 #include "tcop/utility.h"
+
+#if PG_VERSION_NUM >= 150000
+#define FLUSHED_POSITION() GetFlushRecPtr(NULL)
+#else
+#define FLUSHED_POSITION() GetFlushRecPtr()
+#endif
+
+#define CONFIRMED_POSITION() (((volatile WalSndCtlData *) WalSndCtl)->lsn[SYNC_REP_WAIT_FLUSH])
 
 #if PG_VERSION_NUM >= 140000
 #define SINCE_14(parameter) parameter,
@@ -18,4 +29,12 @@ static inline bool ends_prepared_transaction(Node *statement) {
                                              ((TransactionStmt *) statement)->kind == TRANS_STMT_ROLLBACK_PREPARED);
 }
 
+static inline bool is_set(const char *parameter) { return parameter && *parameter; }
+
+static inline long longer_nap(long milliseconds) { return Min(2 * milliseconds, 64); }
+
+/* One step of a wait for standbys. It ends the session if that has been asked for, or if the client is gone. */
+__attribute__((visibility("hidden"))) void nap(long milliseconds);
+
 __attribute__((visibility("hidden"))) void hide_unconfirmed_commits(void);
+__attribute__((visibility("hidden"))) void hold_back_logical_consumers(void);

@@ -8,7 +8,6 @@
 
 #include "access/transam.h"
 #include "access/xact.h"
-#include "access/xlog.h"
 #include "access/xloginsert.h"
 #if PG_VERSION_NUM >= 150000
 #include "access/xlogrecovery.h"
@@ -22,9 +21,7 @@
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "replication/logicalworker.h"
-#include "replication/syncrep.h"
 #include "replication/walreceiver.h"
-#include "replication/walsender_private.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "storage/pmsignal.h"
@@ -33,12 +30,6 @@
 #include "utils/lsyscache.h"
 #if PG_VERSION_NUM >= 170000
 #include "utils/wait_event.h"
-#endif
-
-#if PG_VERSION_NUM >= 150000
-#define FLUSHED_POSITION() GetFlushRecPtr(NULL)
-#else
-#define FLUSHED_POSITION() GetFlushRecPtr()
 #endif
 
 #if PG_VERSION_NUM >= 170000
@@ -52,8 +43,6 @@
 #else
 #define BEFORE_18(parameter) , parameter
 #endif
-
-#define LONGEST_NAP_MS 64
 
 /* Its header, libpq/libpq.h, would require those of Kerberos and OpenSSL. */
 extern bool pq_check_connection(void);
@@ -111,8 +100,6 @@ static void end_with_the_server(void) {
     ereport(FATAL, errcode(ERRCODE_ADMIN_SHUTDOWN), errmsg("terminating connection because the server is shutting down"));
 }
 
-static bool is_set(const char *parameter) { return parameter && *parameter; }
-
 /* What a promoted standby has received is on two hosts. Merely asking for WAL sets both of these positions alike. */
 static bool has_streamed(void) {
   XLogRecPtr before_last_write;
@@ -129,9 +116,7 @@ static bool may_have_unconfirmed_commits(void) {
     return server->was_primary && is_set(SyncRepStandbyNames);
   }
   if (!server->started_with) server->started_with = FLUSHED_POSITION();
-  if (!is_set(SyncRepStandbyNames) || has_streamed() ||
-      ((volatile WalSndCtlData *) WalSndCtl)->lsn[SYNC_REP_WAIT_FLUSH] >= server->started_with)
-    server->is_confirmed = true;
+  if (!is_set(SyncRepStandbyNames) || has_streamed() || CONFIRMED_POSITION() >= server->started_with) server->is_confirmed = true;
   return !server->is_confirmed;
 }
 
@@ -158,6 +143,16 @@ static void prompt_standbys(void) {
   XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
 }
 
+void nap(long milliseconds) {
+  WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, milliseconds, WAIT_EVENT());
+  ResetLatch(MyLatch);
+#if PG_VERSION_NUM >= 140000
+  /* Sessions of clients that have given up would take all connections. */
+  if (MyProcPort && !pq_check_connection()) InterruptPending = ClientConnectionLost = true;
+#endif
+  CHECK_FOR_INTERRUPTS();
+}
+
 static void wait_for_standbys(void) {
   bool has_prompted = false;
 
@@ -165,18 +160,12 @@ static void wait_for_standbys(void) {
     server->has_logged = true;
     ereport(LOG, errmsg("statements wait until a standby has the commits from before this start"), errhidestmt(true));
   }
-  for (long nap_ms = 1; may_have_unconfirmed_commits(); nap_ms = Min(2 * nap_ms, LONGEST_NAP_MS)) {
+  for (long nap_ms = 1; may_have_unconfirmed_commits(); nap_ms = longer_nap(nap_ms)) {
     if (!has_prompted && !RecoveryInProgress()) {
       has_prompted = true;
       prompt_standbys();
     }
-    WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, nap_ms, WAIT_EVENT());
-    ResetLatch(MyLatch);
-#if PG_VERSION_NUM >= 140000
-    /* Sessions of clients that have given up would take all connections. */
-    if (MyProcPort && !pq_check_connection()) InterruptPending = ClientConnectionLost = true;
-#endif
-    CHECK_FOR_INTERRUPTS();
+    nap(nap_ms);
   }
 }
 

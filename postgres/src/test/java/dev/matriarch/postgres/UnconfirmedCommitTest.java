@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.BackgroundTask;
+import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -308,6 +309,64 @@ class UnconfirmedCommitTest {
     TestHost.eventually("a worker that waits", () -> primary.answers(waits, "1"));
     start(standby);
     TestHost.eventually("the end of its wait", () -> primary.answers(waits, "0"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"b", "", "consumer"})
+  void aLogicalConsumerGetsACommitOnlyOnceItNeedNotWait(String nextStandbyName) throws Exception {
+    var changes = startHeldConsumer();
+
+    if (nextStandbyName.equals("b")) {
+      start(standby);
+    } else {
+      setStandbyNames(nextStandbyName);
+    }
+
+    TestHost.eventually("the second commit", () -> Files.readString(changes).contains(":2"));
+  }
+
+  @Test
+  void aHeldConsumerDelaysAShutdownOnlyForTheSendersTimeout() throws Exception {
+    var changes = startHeldConsumer();
+    primary.execute("ALTER SYSTEM SET wal_sender_timeout = 500");
+    primary.execute("SELECT pg_reload_conf()");
+
+    stop(primary, "fast");
+
+    assertThat(changes).content().doesNotContain(":2");
+  }
+
+  /** Returns the output of a consumer that has row 1, and waits for row 2, which no standby has. */
+  private Path startHeldConsumer() throws Exception {
+    start(standby);
+    primary.query("SELECT pg_create_logical_replication_slot('s', 'test_decoding')");
+    primary.execute("INSERT INTO t VALUES (1)");
+    stop(standby, "fast");
+    primary.execute(LOCAL + "INSERT INTO t VALUES (2)");
+    var changes = primary.dataDir().resolve("changes");
+    var command =
+        List.of(
+            programs.resolve("pg_recvlogical").toString(),
+            "--dbname=%s dbname=postgres application_name=consumer".formatted(conninfo(primary)),
+            "--slot=s",
+            "--start",
+            "--no-loop",
+            "--file=" + changes);
+    // It ends with the server.
+    BackgroundTask.start(
+        "consumer",
+        () -> {
+          var _ = PgCommand.of(PgFixture.OS_USER, command).runToSuccess(TestHost.PATIENCE);
+        });
+    var waits = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'consumer' AND ";
+    TestHost.eventually(
+        "a sender that waits after the first commit",
+        () ->
+            primary.answers(waits + HELD, "1")
+                && Files.exists(changes)
+                && Files.readString(changes).contains(":1"));
+    assertThat(changes).content().doesNotContain(":2");
+    return changes;
   }
 
   /** Without the library, some of the retries succeed or report a duplicate key. */

@@ -167,6 +167,7 @@ class LogicalSlotsTest {
         trial.verify();
         subscriber.assertEquals(second);
 
+        writeWithoutStandbys(second, subscriber, -1);
         var third = SlotCluster.failOver(cluster, second);
         subscriber.assertEquals(third);
 

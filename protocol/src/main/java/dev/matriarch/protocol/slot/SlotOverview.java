@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.slot;
 
+import dev.matriarch.protocol.condition.ConditionCode;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
@@ -214,13 +215,23 @@ public record SlotOverview(
         : new Verdict(State.WAITING, "no usable copy on " + String.join(", ", lacking));
   }
 
-  private static String awaited(ReplicationSlot slot, List<String> names) {
+  private String awaited(ReplicationSlot slot, List<String> names) {
     if (slot.isPhysical()) {
       return "";
     }
-    return slot.hasFailover() && !names.isEmpty()
-        ? "its consumer cannot get ahead of " + String.join(", ", names)
-        : "its consumer can get ahead of the standbys";
+    if (slot.hasFailover() && !names.isEmpty()) {
+      return "its consumer cannot get ahead of " + String.join(", ", names);
+    }
+    return isGuarded() ? "" : "its consumer can get ahead of the standbys";
+  }
+
+  /** The commit guard holds back the consumers of all slots. */
+  private boolean isGuarded() {
+    return sync.filter(it -> it.copies() > 1).isPresent()
+        && members.stream()
+            .filter(this::leads)
+            .flatMap(it -> it.conditions().orElse(List.of()).stream())
+            .noneMatch(it -> it.has(ConditionCode.COMMIT_GUARD_MISSING));
   }
 
   private boolean leads(MemberStatus member) {

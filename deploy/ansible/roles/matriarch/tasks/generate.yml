@@ -50,6 +50,7 @@
       ansible.builtin.find:
         paths: "{{ matriarch_output }}"
         recurse: true
+        hidden: true
       register: matriarch_written
 
     # matriarch.yml marks a folder as complete, and ca.key the cluster, so they come last.

@@ -461,6 +461,7 @@ class SetupCommandsTest {
     succeeds("certificate renew ./c");
     assertThat(mode(Path.of("c/pg1/member.key"))).isEqualTo("rw-r-----");
     assertThat(mode(Path.of("c/ca.key"))).isEqualTo("rw-------");
+    assertThat(text("c/.gitignore")).isEqualTo("*\n");
   }
 
   @Test

@@ -67,6 +67,8 @@ public record ClusterDirectory(Path path) {
     var backupKey = options.backupKey().map(BackupKey::text);
     var ca = Openssl.newCa();
     var files = new PrivateFiles().put(caKey(), ca.key()).put(bundle(), ca.certificate());
+    // The directory is often beside an inventory or other files that are under version control.
+    files.put(path.resolve(".gitignore"), "*\n");
     if (!cluster.origin().keepsSuperuserPassword()) {
       files.put(pgpass(), cluster.pgpass());
     }

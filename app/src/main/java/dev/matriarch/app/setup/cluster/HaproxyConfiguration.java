@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.app.client.CliFailure;
 import dev.matriarch.app.client.Connection;
 import dev.matriarch.app.container.ImageDefaults;
+import dev.matriarch.app.setup.host.HostAddresses;
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.response.ClusterReport;
@@ -12,6 +13,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -126,7 +128,15 @@ public record HaproxyConfiguration(List<Server> servers) {
     }
     try {
       var entries = Files.readString(hostsFile).toLowerCase(Locale.ROOT).replaceAll("#.*", "");
-      return Pattern.compile("\\s+").splitAsStream(entries).noneMatch(names::contains);
+      var lines =
+          entries
+              .lines()
+              .map(it -> List.of(it.strip().split("\\s+", -1)))
+              .filter(it -> !Collections.disjoint(it, names))
+              .toList();
+      // Installers add a host's own name, which says nothing about DNS.
+      return !lines.stream().flatMap(List::stream).toList().containsAll(names)
+          && lines.stream().allMatch(it -> HostAddresses.include(it.getFirst()));
     } catch (IOException _) {
       return Files.notExists(hostsFile);
     }

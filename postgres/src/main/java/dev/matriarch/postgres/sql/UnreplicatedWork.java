@@ -25,6 +25,18 @@ public final class UnreplicatedWork {
       ORDER BY oid NOT IN (SELECT datid FROM pg_stat_progress_create_index), oid < 16384, datname
       """;
 
+  /**
+   * Whether a session in this database could find anything. Listing its files is far cheaper than a
+   * login, and each unlogged table has one that ends in _init.
+   */
+  private static final String MAY_HAVE_WORK =
+      """
+      SELECT 1 FROM pg_database db WHERE datname = ? AND (
+        db.oid IN (SELECT datid FROM pg_stat_progress_create_index)
+        OR db.oid IN (SELECT pg_tablespace_databases(oid) FROM pg_tablespace WHERE spcname !~ '^pg_')
+        OR EXISTS (SELECT FROM pg_ls_dir('base/' || db.oid, true, false) file WHERE right(file, 5) = '_init'))
+      """;
+
   private static final String BUILDS =
       """
       SELECT DISTINCT format('%I.%s', datname, relid::regclass) FROM pg_stat_progress_create_index
@@ -55,9 +67,13 @@ public final class UnreplicatedWork {
   }
 
   private SwitchoverCheck search() throws SQLException {
-    List<List<String>> databases;
+    var databases = new ArrayList<List<String>>();
     try (var connection = open(server)) {
-      databases = Sql.rows(connection, DATABASES, Sql::columns);
+      for (var database : Sql.rows(connection, DATABASES, Sql::columns)) {
+        if (isLate() || Sql.value(connection, MAY_HAVE_WORK, database.getFirst()).isPresent()) {
+          databases.add(database);
+        }
+      }
     }
     for (var database : databases) {
       if (isLate() || !searchIn(database.getFirst(), database.getLast())) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostClock;
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -76,6 +77,35 @@ class UnreplicatedWorkTest {
             .asString()
             .contains(" and 7 more. ");
       }
+    }
+  }
+
+  @Test
+  void onlyDatabasesThatMayHaveUnloggedTablesAreVisited() throws Exception {
+    try (var host = new TestHost("a")) {
+      assertDone(
+          host.postgres.initialise(
+              host.dynamic(), () -> HostClock.bootMillis() + 600_000, _ -> {}));
+      var space = Files.createDirectory(host.dataDir().resolveSibling("space"));
+      Files.setOwner(space, Files.getOwner(host.dataDir()));
+      host.execute("CREATE TABLESPACE fast LOCATION '%s'".formatted(space));
+      host.execute("CREATE DATABASE \"My shop\"");
+      host.execute("CREATE DATABASE plain");
+      // No login to it can succeed.
+      Files.delete(
+          host.dataDir()
+              .resolve(
+                  host.query(
+                      "SELECT format('base/%s/PG_VERSION', oid) FROM pg_database WHERE datname ="
+                          + " 'plain'")));
+      try (var writer = shop(host)) {
+        Sql.execute(writer, "CREATE UNLOGGED TABLE public.carts TABLESPACE fast AS SELECT 1");
+      }
+
+      assertThat(warnings(host, TestHost.PATIENCE))
+          .singleElement()
+          .asString()
+          .contains("tables: \"My shop\".public.carts. ");
     }
   }
 

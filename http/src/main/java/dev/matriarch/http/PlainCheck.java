@@ -6,11 +6,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * A check as load balancers and monitors send it: anonymous, without a body, and alone on its
- * connection. Any request that needs decoding, or has a header that could matter, is left to Pekko
- * HTTP.
+ * A check as load balancers and monitors send it: anonymous, and without a body. Any request that
+ * needs decoding, or has a header that could matter, is left to Pekko HTTP.
+ *
+ * @param isLast whether the connection ends after the response
  */
-record PlainCheck(String method, String path, String query) {
+record PlainCheck(String method, String path, String query, boolean isLast) {
   private static final Pattern REQUEST =
       Pattern.compile(
           """
@@ -18,7 +19,9 @@ record PlainCheck(String method, String path, String query) {
           (?i:
             (?: (connection:\\x20close)
               | content-length:\\x200
-              | (?:host|user-agent|accept|accept-encoding|x-haproxy-server-state): [\\x20-~]*+
+              | (?: host | user-agent | accept | accept-encoding
+                  | x-haproxy-server-state | x-prometheus-scrape-timeout-seconds
+                ): [\\x20-~]*+
             ) \\r\\n
           ){0,8}
           \\r\\n
@@ -31,10 +34,8 @@ record PlainCheck(String method, String path, String query) {
     if (!request.matches() || !StatusApi.isPolled(request.group(2))) {
       return Optional.empty();
     }
-    var closes = request.group(4).equals("0") || request.group(5) != null;
+    var isLast = request.group(4).equals("0") || request.group(5) != null;
     var query = Objects.requireNonNullElse(request.group(3), "");
-    return closes
-        ? Optional.of(new PlainCheck(request.group(1), request.group(2), query))
-        : Optional.empty();
+    return Optional.of(new PlainCheck(request.group(1), request.group(2), query, isLast));
   }
 }

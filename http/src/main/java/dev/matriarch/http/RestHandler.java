@@ -105,7 +105,7 @@ final class RestHandler {
         });
   }
 
-  /** The whole response, after which the connection must be closed. */
+  /** The whole response. */
   CompletionStage<ByteBuffer> handle(PlainCheck check, RestPort now) {
     var start = System.nanoTime();
     return CompletableFuture.completedFuture(check)
@@ -127,7 +127,9 @@ final class RestHandler {
       inForce(now.settings()).headers().forEach(it -> lines.add(it.name() + ": " + it.value()));
       lines.add("Date: " + DateTime.now().toRfc1123DateTimeString());
     }
-    lines.add("Connection: close");
+    if (check.isLast()) {
+      lines.add("Connection: close");
+    }
     answer.content().ifPresent(it -> lines.add("Content-Type: " + contentType(it.form())));
     var body = answer.content().map(Answer.Content::text).orElse("");
     if (!check.method().equals("HEAD")) {

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.util.ByteString;
@@ -113,7 +112,9 @@ public final class RestServer implements AutoCloseable {
         accepted.whenComplete((channel, failure) -> {
           if (failure == null) {
             try {
-              serve(new ClientSocket(channel));
+              var socket = new ClientSocket(channel);
+              connections.opened(socket);
+              serve(socket);
             } finally {
               accept(false); // afterward, so that connections are registered in their order
             }
@@ -128,7 +129,6 @@ public final class RestServer implements AutoCloseable {
   }
 
   private void serve(ClientSocket socket) {
-    connections.opened(socket);
     var first = socket.read();
     if (!first.isDone()) {
       var timeout =
@@ -138,7 +138,11 @@ public final class RestServer implements AutoCloseable {
     var _ =
         first
             .thenCompose(bytes -> answer(socket, bytes))
-            .whenComplete((_, failure) -> {
+            .whenComplete((staysOpen, failure) -> {
+              if (failure == null && staysOpen) {
+                serve(socket);
+                return;
+              }
               socket.close();
               connections.notIdle(socket);
               if (failure != null) {
@@ -147,17 +151,30 @@ public final class RestServer implements AutoCloseable {
             });
   }
 
-  private CompletionStage<Done> answer(ClientSocket socket, ByteString first) {
+  /** Completes with whether the connection stays open for another request. */
+  private CompletionStage<Boolean> answer(ClientSocket socket, ByteString first) {
     if (first.isEmpty()) {
-      return CompletableFuture.completedFuture(Done.done());
+      return CompletableFuture.completedFuture(false);
     }
     var now = port.get();
     return PlainCheck.parse(first.decodeString(StandardCharsets.ISO_8859_1))
         .filter(_ -> now.tls().isEmpty())
-        .map(check -> handler.handle(check, now).thenCompose(socket::write))
+        .map(check -> answer(socket, check, now))
         .orElseGet(() ->
             CompletableFuture.completedFuture(first)
-                .thenComposeAsync(_ -> streams().serve(socket, first, now), system.dispatcher()));
+                .thenComposeAsync(_ -> streams().serve(socket, first, now), system.dispatcher())
+                .thenApply(_ -> false));
+  }
+
+  private CompletionStage<Boolean> answer(ClientSocket socket, PlainCheck check, RestPort now) {
+    connections.notIdle(socket);
+    return handler
+        .handle(check, now)
+        .thenCompose(response -> {
+          connections.idle(socket);
+          return socket.write(response);
+        })
+        .thenApply(_ -> !check.isLast());
   }
 
   /** Created on demand, because a restarted leader needs the CPU to renew its lease. */

@@ -20,6 +20,7 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -166,6 +167,26 @@ class RestServerTest {
       })
   void otherRequestsAreNoPlainChecks(String request) {
     assertThat(PlainCheck.parse(request)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"GET /patroni", "OPTIONS /primary", "HEAD /replica", "GET /liveness"})
+  void aPlainCheckCanBeFollowedByAnyRequest(String request) throws Exception {
+    var head = request + " HTTP/1.1\r\nHost: a\r\nX-Prometheus-Scrape-Timeout-Seconds: 10\r\n";
+    assertThat(PlainCheck.parse(head + "\r\n")).isPresent();
+    var responses = new ArrayList<String>();
+    for (var other : List.of("", "X-Other: 1\r\n")) {
+      try (var connection = server.connect()) {
+        connection.send(head + other + "\r\n");
+        var first = connection.head();
+        connection.send("GET /config HTTP/1.0\r\n\r\n");
+        responses.add((first + connection.rest()).replaceAll("Date: .*\r\n", ""));
+      }
+    }
+
+    assertThat(responses.getFirst())
+        .containsPattern("(?s).HTTP/1.1 200 ")
+        .isEqualTo(responses.getLast());
   }
 
   @Test

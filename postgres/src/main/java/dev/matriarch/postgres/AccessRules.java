@@ -82,7 +82,9 @@ record AccessRules(AgentSettings agent, PostgresSettings settings, MemberAddress
         && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
       logins.add(AgentHbaLines.Login.sql(roles.replication()));
     }
-    logins.addAll(new PoolerAccess(String.join("\n", own.hba()), settings).reservedLogins());
+    if (settings.lookup().isPresent()) {
+      logins.addAll(new PoolerAccess(String.join("\n", own.hba()), settings).reservedLogins());
+    }
     var sockets =
         new SettingLookup(tools.binaries(), tools.user(), conf, "unix_socket_directories");
     var tls = new SettingLookup(tools.binaries(), tools.user(), conf, "ssl");

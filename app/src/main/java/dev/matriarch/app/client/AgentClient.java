@@ -156,7 +156,7 @@ public final class AgentClient implements AutoCloseable {
    */
   public ClusterReport cluster() {
     var cluster = members();
-    return cluster.withSystemIdentifier(systemIdentifier().or(cluster::systemIdentifier));
+    return cluster.withSystemIdentifier(cluster.systemIdentifier().or(this::systemIdentifier));
   }
 
   /** Returns the body of {@code /cluster}, and remembers the addresses of the reachable members. */
@@ -346,6 +346,7 @@ public final class AgentClient implements AutoCloseable {
         .orElse(to);
   }
 
+  /** Patroni has it only in the status of a member. */
   private Optional<String> systemIdentifier() {
     return List.copyOf(known).stream()
         .flatMap(agent -> status(agent).stream())

@@ -92,11 +92,7 @@ public final class DoctorCommand extends ClusterCommand {
                     + " matriarch`, or the container's log."));
       }
       findings.addAll(examine(source, agents));
-      acknowledged =
-          agents
-              .map(MemberAgents::client)
-              .filter(it -> it.config().isPresent())
-              .map(it -> AcknowledgedWarnings.in(TargetCluster.settings(it, List.of())));
+      acknowledged = agents.flatMap(MemberAgents::settings).map(AcknowledgedWarnings::in);
     } finally {
       client.ifPresent(AgentClient::close);
     }
@@ -147,10 +143,7 @@ public final class DoctorCommand extends ClusterCommand {
                     .formatted(settings.scope(), agents.get().cluster().scope()),
                 "Correct scope or the addresses in %s.".formatted(source)));
       }
-      var dynamic =
-          own.filter(it -> it.client().config().isPresent())
-              .map(it -> TargetCluster.settings(it.client(), List.of()))
-              .orElse(settings.bootstrap().dcs());
+      var dynamic = own.flatMap(MemberAgents::settings).orElse(settings.bootstrap().dcs());
       report =
           new HostChecks(
                   source.path(),

@@ -2,11 +2,13 @@ package dev.matriarch.app.doctor;
 
 import dev.matriarch.app.client.AgentClient;
 import dev.matriarch.app.client.Connection;
+import dev.matriarch.config.json.PlainJson;
 import dev.matriarch.protocol.response.AgentReport;
 import dev.matriarch.protocol.response.ClusterReport;
 import java.net.URI;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -60,6 +62,11 @@ public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent
   /** The major version of the leader's PostgreSQL, if that is running. */
   public Optional<Integer> major() {
     return client.leaderStatus(cluster).flatMap(AgentReport::serverVersion).map(it -> it / 10_000);
+  }
+
+  /** The dynamic configuration; empty if the cluster has none yet, or refuses to show it. */
+  Optional<Map<String, Object>> settings() {
+    return client.config().map(PlainJson::toMap);
   }
 
   public boolean answers(String name) {

@@ -2,7 +2,6 @@ package dev.matriarch.postgres.conf;
 
 import dev.matriarch.config.settings.Subnet;
 import java.net.InetAddress;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -83,12 +82,7 @@ record HbaRule(
 
   /** The records of a file, without comments and with continuation lines joined. */
   static List<String> records(String text) {
-    return CONTINUATION
-        .matcher(text)
-        .replaceAll("")
-        .lines()
-        .filter(it -> !fields(it).isEmpty())
-        .toList();
+    return CONTINUATION.matcher(text).replaceAll("").lines().filter(HbaRule::hasField).toList();
   }
 
   /** Empty if PostgreSQL would not accept the record. */
@@ -261,10 +255,18 @@ record HbaRule(
     return matches.max(Comparator.naturalOrder()).orElse(Match.NO);
   }
 
+  private static boolean hasField(String line) {
+    var first = FIELD.matcher(line);
+    return first.find() && line.charAt(first.start()) != '#';
+  }
+
   private static List<String> fields(String record) {
-    var fields = new ArrayList<>(FIELD.matcher(record).results().map(MatchResult::group).toList());
-    fields.removeIf(it -> it.startsWith("#"));
-    return List.copyOf(fields);
+    return FIELD
+        .matcher(record)
+        .results()
+        .map(MatchResult::group)
+        .filter(it -> !it.startsWith("#"))
+        .toList();
   }
 
   private static List<String> names(String field) {

@@ -208,10 +208,12 @@ final class MemberConditions {
             .leader()
             .filter(it -> !it.equals(status.node()))
             .flatMap(cluster::status)
-            .flatMap(MemberStatus::slots);
-    own.stream()
-        .filter(slot -> originals.flatMap(it -> it.find(slot.name())).isEmpty())
-        .forEach(this::slot);
+            .flatMap(MemberStatus::slots)
+            .stream()
+            .flatMap(it -> it.slots().stream())
+            .map(ReplicationSlot::name)
+            .collect(Collectors.toSet());
+    own.stream().filter(slot -> !originals.contains(slot.name())).forEach(this::slot);
     var conflicts = ReplicationSlot.CONFLICT_DETECTION;
     if (status.role().isStandby() && own.stream().anyMatch(it -> it.name().equals(conflicts))) {
       add(

@@ -14,6 +14,32 @@
       vars:
         ansible_become: false
 
+    - name: Check that the backup key will outlive the members
+      when: matriarch_needs_key | bool
+      block:
+        - name: Identify that directory
+          ansible.builtin.stat:
+            path: "{{ matriarch_directory }}"
+          register: matriarch_kept
+          delegate_to: localhost
+          vars:
+            ansible_become: false
+
+        - name: Look for it on the members
+          ansible.builtin.stat:
+            path: "{{ matriarch_directory }}"
+          register: matriarch_seen
+          delegate_to: "{{ item }}"
+          loop: "{{ matriarch_present }}"
+
+        - name: Refuse a controller that is a member
+          ansible.builtin.assert:
+            that: matriarch_kept.stat.inode not in matriarch_seen.results | map(attribute='stat.inode', default=0)
+            fail_msg: >-
+              {{ matriarch_directory }} is on a member, so the key of the backups would be lost with the cluster.
+              Run the playbook on another host, or add --backup-key-file to matriarch_init_options, with a key that you keep elsewhere.
+            quiet: true
+
     - name: Create a private directory in memory
       ansible.builtin.file:
         path: "{{ matriarch_staging }}"
